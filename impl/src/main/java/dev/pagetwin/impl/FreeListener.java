@@ -5,7 +5,7 @@ import dev.pagetwin.spec.id.SlotNo;
 
 /**
  * Keeps the free lists that the kernel lacks. It names each frame and slot that a step allocates, so it needs to hear
- * only of what the kernel decides. The fast loops of {@code bulk} for swap-out and swap-in do not report.
+ * only of what the kernel decides.
  */
 public interface FreeListener {
     void frameFreed(@PfnNo int frame);

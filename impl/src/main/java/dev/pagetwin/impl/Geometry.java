@@ -37,9 +37,11 @@ public record Geometry(
     public static final int MAX_DEVICES = 29;
 
     /**
-     * @throws IllegalArgumentException if a count is below 1 ({@code offsets} may be 0), a folio of {@code order} does
-     *     not fit, the devices are too many or do not divide the slots, or {@code cont} is not a power of two
+     * For tests of the implementation itself.
+     *
+     * @hidden
      */
+    @API(status = API.Status.INTERNAL)
     public Geometry {
         requirePositive("mms", mms);
         requirePositive("vas", vas);
@@ -65,7 +67,12 @@ public record Geometry(
         regions = List.copyOf(regions);
     }
 
-    /** A geometry with real thresholds. */
+    /**
+     * A geometry with real thresholds.
+     *
+     * @throws IllegalArgumentException if a count is below 1 ({@code offsets} may be 0), a folio of {@code order} does
+     *     not fit, the devices are too many or do not divide the slots, or {@code cont} is not a power of two
+     */
     public Geometry(
             int mms,
             int vas,
@@ -112,7 +119,23 @@ public record Geometry(
         }
     }
 
-    /** The same machine with other thresholds. */
+    /**
+     * The sizes at which structures change their form.
+     *
+     * @hidden
+     */
+    @API(status = API.Status.INTERNAL)
+    @Override
+    public Thresholds thresholds() {
+        return thresholds;
+    }
+
+    /**
+     * The same machine with other thresholds.
+     *
+     * @hidden
+     */
+    @API(status = API.Status.INTERNAL)
     public Geometry with(Thresholds others) {
         return new Geometry(mms, vas, frames, slots, granules, offsets, order, devices, cont, regions, others);
     }

@@ -29,7 +29,8 @@ import java.util.Set;
  *       {@link Threshold#PTE_BLOCK} PTEs. A run never leaves its block, so one update suffices.
  * </ol>
  *
- * <p>The result equals that of the single steps, because no other thread runs meanwhile. In all subclasses, {@code at} is an index into {@link #ptes}, and {@code max} limits the length of the run.
+ * <p>The result equals that of the single steps, because no other thread runs meanwhile. In all subclasses,
+ * {@code at} is an index into {@link #ptes}, and {@code max} limits the length of the run.
  */
 abstract class PteRuns {
     final Core k;

@@ -55,7 +55,7 @@ public final class Presets {
                 .toList();
     }
 
-    /** The presets whose results {@code model-checked.tsv} records: {@link #exhaustible}, and the families wide and bulk. */
+    /** The presets of {@code model-checked.tsv}: {@link #exhaustible}, and the families wide and bulk. */
     public static List<Preset> modelChecked() {
         return Stream.of(exhaustible(), members(Widening.FAMILY), members(Preset.BULK))
                 .flatMap(List::stream)

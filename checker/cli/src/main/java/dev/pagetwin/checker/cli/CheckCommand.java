@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
         header = "Test the implementation or a design with random steps.",
         description = "Runs random memory management operations on --design, and compares it with the "
                 + "specification. A failure is shrunk, and written as a counterexample (.cex). The default is the "
-                + "reference implementation.",
+                + "reference implementation, with its memory manager.",
         footer = {
             "",
             "Examples:",

@@ -41,6 +41,9 @@ record PresetEntryJson(
         if (bounds.cont() > 0) {
             numbers.put("cont", bounds.cont());
         }
+        if (bounds.thresholds() > 0) {
+            numbers.put("thresholds", bounds.thresholds());
+        }
         return numbers;
     }
 

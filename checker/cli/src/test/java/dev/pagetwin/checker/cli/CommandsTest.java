@@ -107,6 +107,17 @@ class CommandsTest {
     }
 
     @Test
+    void checkLeavesTheBulkCallsToExplore() {
+        CliRun refused = CliRun.of("check", "--preset", "bulk-large", "--out", temp);
+        CliRun searched = CliRun.of("explore", "--preset", "bulk-large", "--out", temp);
+
+        assertThat(refused.code()).isEqualTo(ExitCode.BAD_INPUT);
+        assertThat(refused.err()).contains("use pagetwin explore");
+        assertThat(searched.code()).isEqualTo(ExitCode.PASS);
+        assertThat(searched.words()).contains("each bulk call on each range");
+    }
+
+    @Test
     void checkStopsAtItsTimeLimit() {
         CliRun result =
                 CliRun.of("check", "--for", "300ms", "--preset", "small", "--counterexamples", smallCorpus, "--json");

@@ -98,7 +98,7 @@ class ReferenceSearchTest {
         search(SuitePart.TINY_THRESHOLDS, seed);
     }
 
-    /** The same, with saved tags that spill to a file. */
+    /** The thresholds of saved tags that spill to a file. */
     @Property
     void spilledTags(@ForAll("anySeed") long seed) {
         search(SuitePart.SPILLED_TAGS, seed);

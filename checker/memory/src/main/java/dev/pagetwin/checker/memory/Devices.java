@@ -26,7 +26,7 @@ public interface Devices {
      */
     void act(int pid, int page, int pages, Action action);
 
-    /** Adds about a dozen actions to a chain, each on a page that an earlier call has accessed. */
+    /** Adds about a dozen actions to a chain, most on a page that an earlier call has accessed. */
     static Chain addTo(Chain chain, long seed) {
         return traits -> {
             Random random = new Random(seed);
@@ -38,8 +38,9 @@ public interface Devices {
                     Action action = Action.values()[random.nextInt(Action.values().length)];
                     Range page =
                             random.nextBoolean() ? accessed.getLast() : accessed.get(random.nextInt(accessed.size()));
-                    calls.add(new ByDevice(
-                            page.at(page.page(), action == Action.CMA_ALLOC ? 1 + random.nextInt(4) : 1), action));
+                    int number = random.nextInt(16) == 0 ? traits.limits().pages() : page.page();
+                    int pages = action == Action.CMA_ALLOC ? 1 + random.nextInt(4) : 1;
+                    calls.add(new ByDevice(page.at(number, pages), action));
                 }
                 calls.add(call);
                 if (call instanceof Access access) {

@@ -46,7 +46,7 @@ public abstract class ArchitectureRules {
 
     /** The abstraction function, and its parts for address spaces, swap, pages, raw PTEs and counters. */
     private static final String ABSTRACTION = "dev[.]pagetwin[.]checker[.]model[.]twin[.]state[.]"
-            + "((Mm|Swap|Page|Pte|Counter|HiddenState)?Abstraction|(Contpte|TagRestore)Tolerance)";
+            + "((Mm|Swap|Page|Pte|Counter|HiddenState|Manager)?Abstraction|(Contpte|TagRestore)Tolerance)";
 
     private static final String CONTPTE_ABSTRACTION = "dev.pagetwin.checker.model.explore.core.ContpteTranslator";
 

@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -101,8 +102,9 @@ final class ManagerCheck {
             } catch (ExecutionException e) {
                 // The judge catches all that a call throws, so this is from the boot.
                 Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-                if (cause instanceof RuntimeException crash && isInImplementation(crash)) {
-                    return crash;
+                if (!(cause instanceof OutOfMemoryError)
+                        && placeInImplementation(cause).isPresent()) {
+                    return cause;
                 }
                 throw CaughtExceptions.rethrow(cause);
             } catch (InterruptedException e) {
@@ -112,8 +114,10 @@ final class ManagerCheck {
         }
     }
 
-    private static boolean isInImplementation(Throwable crash) {
-        return Stream.of(crash.getStackTrace()).anyMatch(CodeOrigin::isInImplementation);
+    private static Optional<StackTraceElement> placeInImplementation(Throwable crash) {
+        return Stream.of(crash.getStackTrace())
+                .filter(CodeOrigin::isInImplementation)
+                .findFirst();
     }
 
     private static MemoryMismatch shrink(
@@ -129,18 +133,23 @@ final class ManagerCheck {
         });
     }
 
-    private static TestResult resultOf(ManagerMachine machine, Throwable failure) {
-        List<String> lines = new ArrayList<>(List.of("try (Memory memory = ManagerMachine." + machine + ".boot()) {"));
+    static TestResult resultOf(ManagerMachine machine, Throwable failure) {
+        List<String> lines = new ArrayList<>(List.of("To repeat it, paste this into ManagerPropertyTest:"));
+        lines.add("try (Memory memory = ManagerMachine." + machine + ".boot()) {");
         String problem = "the boot fails with " + failure;
-        String message = problem;
+        String length = "";
+        Throwable thrown = failure;
         if (failure instanceof MemoryMismatch mismatch) {
             JavaStatements.of(mismatch).forEach(statement -> lines.add("    " + statement));
-            problem = String.valueOf(mismatch.getMessage());
-            message = problem + " after " + Phrases.count(mismatch.calls().size(), "call");
+            thrown = Objects.requireNonNullElse(mismatch.getCause(), mismatch);
+            // What a device has found says more than that a call has thrown.
+            problem = String.valueOf((thrown instanceof AssertionError ? thrown : mismatch).getMessage());
+            length = " after " + Phrases.count(mismatch.calls().size(), "call");
         }
         lines.add("}");
-        return ModelVerdicts.judge(new Diverged("manager", message))
-                .withSignature("manager: " + problem)
-                .withDetail("To repeat it, paste this into ManagerPropertyTest:\n" + String.join("\n", lines));
+        placeInImplementation(thrown).ifPresent(frame -> lines.add("thrown at " + frame));
+        return ModelVerdicts.judge(new Diverged("manager", problem + length))
+                .withSignature("manager: " + problem.replaceAll("\\d+", "N"))
+                .withDetail(String.join("\n", lines));
     }
 }

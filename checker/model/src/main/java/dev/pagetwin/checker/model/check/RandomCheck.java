@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.model.design.Designs;
@@ -109,6 +110,9 @@ public final class RandomCheck {
 
     private RunResult runStages() {
         List<Preset> selectedPresets = PresetSelection.expandNames("--preset", settings.presets());
+        if (selectedPresets.stream().anyMatch(Preset::triesBulkCalls)) {
+            throw new BadInput("--preset: only explore makes the bulk calls of the family bulk; use pagetwin explore");
+        }
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
         RandomCheckReporter.Findings findings = new CheckRounds(
                         schedule, chosenDesign, settings, new KnownFailureLog(isKnown), workers(), threads(), context)

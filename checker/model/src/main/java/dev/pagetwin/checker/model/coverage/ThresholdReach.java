@@ -29,7 +29,7 @@ public final class ThresholdReach implements Thresholds.Observer {
                 .toList();
     }
 
-    /** Such as "swap count upwards". */
+    /** Each side with the count 0, such as "swap count upwards". */
     public List<String> neverReached() {
         List<String> sides = new ArrayList<>();
         for (Count count : counts()) {

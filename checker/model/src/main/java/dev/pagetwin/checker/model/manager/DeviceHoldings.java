@@ -1,12 +1,9 @@
 package dev.pagetwin.checker.model.manager;
 
 import dev.pagetwin.checker.memory.Devices;
-import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.checker.model.twin.state.ManagerAbstraction;
 import dev.pagetwin.impl.manager.Config;
 import dev.pagetwin.impl.manager.Manager;
-import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.memory.Memory.Reason;
 import dev.pagetwin.spec.memory.Memory.Refused;
 import java.util.ArrayList;
@@ -20,10 +17,10 @@ final class DeviceHoldings implements Devices {
     private static final class HeldPin {
         final int pid;
         final int page;
-        final @PfnNo int frame;
+        final int frame;
         boolean isMapped = true;
 
-        HeldPin(int pid, int page, @PfnNo int frame) {
+        HeldPin(int pid, int page, int frame) {
             this.pid = pid;
             this.page = page;
             this.frame = frame;
@@ -37,7 +34,7 @@ final class DeviceHoldings implements Devices {
     }
 
     private final Manager manager;
-    private final KernelView view;
+    private final ManagerAbstraction view;
     private final Config config;
     private final int cmaStart;
     private final List<HeldPin> pins = new ArrayList<>();
@@ -46,8 +43,15 @@ final class DeviceHoldings implements Devices {
     DeviceHoldings(Manager manager, Config config) {
         this.manager = manager;
         this.config = config;
-        view = manager.kernel().view();
+        view = new ManagerAbstraction(manager);
         cmaStart = config.frames() - config.cmaFrames();
+    }
+
+    /** What a device holds is no leak, so the devices let go once nothing is mapped. */
+    void releaseIfNothingIsMapped() {
+        if (!view.hasAnyMapping()) {
+            releaseAll();
+        }
     }
 
     boolean isEmpty() {
@@ -56,7 +60,7 @@ final class DeviceHoldings implements Devices {
 
     @Override
     public void act(int pid, int page, int pages, Action action) {
-        boolean exists = pid >= 0 && pid < config.processes() && view.alive(pid) && page >= 0 && page < config.pages();
+        boolean exists = view.hasAddress(pid, page);
         Predicate<HeldPin> isHere = pin -> pin.pid == pid && pin.page == page;
         boolean isPinned = pins.stream().anyMatch(isHere);
         switch (action) {
@@ -85,15 +89,14 @@ final class DeviceHoldings implements Devices {
     }
 
     private void pin(int pid, int page, boolean longTerm) {
-        boolean isWritable = view.hasVma(pid, Ids.vpn(page))
-                && view.vmaProt(pid, Ids.vpn(page)).writable();
+        boolean isWritable = view.isWritable(pid, page);
         boolean mayFail = !isEmpty() || !hasRoomFor(1);
         Reason refusal = refusalOf(() -> manager.pin(pid, page, longTerm));
         if (refusal != Reason.NO_MEMORY || !mayFail) {
             expect(isWritable ? null : Reason.SEGV, refusal, "pin");
         }
         if (refusal == null) {
-            @PfnNo int frame = PteCodec.pfn(view.rawPte(pid, Ids.vpn(page)));
+            int frame = view.frameOf(pid, page);
             require(!longTerm || frame < cmaStart, "a long-term pin has frame " + frame + ", in CMA or tag storage");
             pins.add(new HeldPin(pid, page, frame));
         }
@@ -119,7 +122,7 @@ final class DeviceHoldings implements Devices {
     /** Whether ordinary memory could take every page, and so many new folios. Lent tag storage may need more. */
     private boolean hasRoomFor(int newFolios) {
         long used = IntStream.range(0, config.frames())
-                .filter(frame -> !view.isFree(Ids.pfn(frame)))
+                .filter(frame -> !view.isFree(frame))
                 .count();
         return config.ratio() == 0 && used + (2L * newFolios << config.folioOrder()) <= cmaStart;
     }
@@ -127,15 +130,14 @@ final class DeviceHoldings implements Devices {
     /** What must hold after every call. */
     void verify() {
         for (HeldPin pin : pins) {
-            long pte = view.rawPte(pin.pid, Ids.vpn(pin.page));
-            boolean isInPlace = !pin.isMapped || PteCodec.isPresent(pte) && PteCodec.pfn(pte) == pin.frame;
-            if (!isInPlace || view.isFree(pin.frame) || view.pincount(pin.frame) == 0) {
+            boolean isInPlace = !pin.isMapped || view.frameOf(pin.pid, pin.page) == pin.frame;
+            if (!isInPlace || !view.isPinned(pin.frame)) {
                 throw new AssertionError("page " + pin.page + " is pinned, and has left frame " + pin.frame);
             }
         }
         for (Buffer buffer : buffers) {
             for (int frame = buffer.first; frame < buffer.end(); frame++) {
-                if (!view.isFree(Ids.pfn(frame))) {
+                if (!view.isFree(frame)) {
                     throw new AssertionError("a process has frame " + frame + ", which is a device's");
                 }
             }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.manager;
 
+import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -16,26 +17,43 @@ import dev.pagetwin.spec.memory.Memory;
 
 /** The machines on which {@code check}, the tests and the mutation analysis run the manager. */
 public enum ManagerMachine {
-    SMALL_PAGES(small().withCma(6), Thresholds.TINIEST),
-    ALL_TOGETHER(withAll(), Thresholds.TINY),
-    FOLIO_OF_ONE_BLOCK(small().withLargeFolios(2, 4).withCma(8), Thresholds.TINIEST),
-    FOLIO_OF_TWO_BLOCKS(Config.ofFrames(32).withProcesses(4, 64).withSwap(256).withLargeFolios(3, 4), Thresholds.TINY),
-    STORAGE_BLOCKS_OF_TWO_FRAMES(small().withLentTagStorage(2, 2).withCma(4), Thresholds.TINIEST),
-    LITTLE_RAM(Config.ofFrames(3).withProcesses(4, 64).withSwap(128).withCma(1), Thresholds.TINY),
-    LITTLE_SWAP(withAll().withSwap(8), Thresholds.TINIEST),
-    NO_SWAP(withAll().withSwap(0), Thresholds.TINY),
-    COMPRESSED_TAGS(withAll(), Thresholds.TINIEST),
-    STORAGE_AS_CMA(withAll(), Thresholds.TINY),
-    STORAGE_CLAIMED_WHEN_TAGGED(withAll(), Thresholds.TINIEST),
-    STORAGE_CLAIMED_AT_BOOT(withAll(), Thresholds.TINY),
-    REAL_THRESHOLDS(Config.ofFrames(48).withProcesses(6, 128).withSwap(256).withCma(16), Thresholds.REAL);
+    SMALL_PAGES,
+    ALL_TOGETHER,
+    FOLIO_OF_ONE_BLOCK,
+    FOLIO_OF_TWO_BLOCKS,
+    STORAGE_BLOCKS_OF_TWO_FRAMES,
+    LITTLE_RAM,
+    LITTLE_SWAP,
+    NO_SWAP,
+    COMPRESSED_TAGS,
+    STORAGE_AS_CMA,
+    STORAGE_CLAIMED_WHEN_TAGGED,
+    STORAGE_CLAIMED_AT_BOOT,
+    REAL_THRESHOLDS;
 
-    private final Config config;
-    private final Thresholds thresholds;
+    private Config config() {
+        return switch (this) {
+            case SMALL_PAGES -> small().withCma(10);
+            case FOLIO_OF_ONE_BLOCK -> small().withLargeFolios(2, 4).withCma(8);
+            case FOLIO_OF_TWO_BLOCKS ->
+                Config.ofFrames(32).withProcesses(4, 64).withSwap(256).withLargeFolios(3, 4);
+            case STORAGE_BLOCKS_OF_TWO_FRAMES ->
+                small().withLentTagStorage(2, 2).withCma(4);
+            case LITTLE_RAM ->
+                Config.ofFrames(3).withProcesses(4, 64).withSwap(128).withCma(1);
+            case LITTLE_SWAP -> withAll().withSwap(8);
+            case NO_SWAP -> withAll().withSwap(0);
+            case REAL_THRESHOLDS ->
+                Config.ofFrames(48).withProcesses(6, 128).withSwap(256).withCma(32);
+            default -> withAll();
+        };
+    }
 
-    ManagerMachine(Config config, Thresholds thresholds) {
-        this.config = config;
-        this.thresholds = thresholds;
+    private Thresholds thresholds() {
+        if (this == REAL_THRESHOLDS) {
+            return Thresholds.REAL;
+        }
+        return ordinal() % 2 == 0 ? Thresholds.TINIEST : Thresholds.TINY;
     }
 
     private static Config small() {
@@ -56,16 +74,29 @@ public enum ManagerMachine {
         }
     }
 
+    /** A policy that names its frames, as a user's may. */
+    private static @PfnNo int takeHighest(FreeFrames free, int order, boolean tagged) {
+        int size = 1 << order;
+        for (int first = free.config().frames() - size & -size; first >= 0; first -= size) {
+            if (free.isFree(Ids.pfn(first)) && free.takeAt(Ids.pfn(first), order)) {
+                return Ids.pfn(first);
+            }
+        }
+        return Ids.NO_PFN;
+    }
+
     /** The result also implements {@code Devices}. */
     public Memory boot() {
+        Config config = config();
         ArchHooks design = this == COMPRESSED_TAGS ? new MteCompressed() : new MteSlab();
         AllocationPolicy policy = switch (this) {
+            case FOLIO_OF_ONE_BLOCK -> ManagerMachine::takeHighest;
             case STORAGE_AS_CMA -> new Policy(Claim.ON_DEMAND, /* listsStorageAsCma= */ true);
             case STORAGE_CLAIMED_WHEN_TAGGED -> new Policy(Claim.WHEN_TAGGED, /* listsStorageAsCma= */ false);
             case STORAGE_CLAIMED_AT_BOOT -> new Policy(Claim.ALWAYS, /* listsStorageAsCma= */ false);
             default -> AllocationPolicy.STORAGE_FIRST;
         };
         return new ManagerWithDevices(
-                new Manager(config, design, policy, Paths.REFERENCE, Steps::new, thresholds), config);
+                new Manager(config, design, policy, Paths.REFERENCE, Steps::new, thresholds()), config);
     }
 }

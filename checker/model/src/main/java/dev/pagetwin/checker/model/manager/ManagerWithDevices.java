@@ -1,8 +1,6 @@
 package dev.pagetwin.checker.model.manager;
 
 import dev.pagetwin.checker.memory.Devices;
-import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.manager.Config;
 import dev.pagetwin.impl.manager.Manager;
 import dev.pagetwin.spec.id.Prot;
@@ -11,7 +9,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.IntSupplier;
-import java.util.stream.IntStream;
 
 /**
  * The caller of a manager that also has devices. They void the manager's limits, so after {@code NO_MEMORY} they let go
@@ -19,12 +16,10 @@ import java.util.stream.IntStream;
  */
 final class ManagerWithDevices implements Memory, Devices {
     private final Manager manager;
-    private final Config config;
     private final DeviceHoldings holdings;
 
     ManagerWithDevices(Manager manager, Config config) {
         this.manager = manager;
-        this.config = config;
         holdings = new DeviceHoldings(manager, config);
     }
 
@@ -55,20 +50,10 @@ final class ManagerWithDevices implements Memory, Devices {
         });
     }
 
-    /** What a device holds is no leak, so the devices let go once nothing is mapped. */
     @Override
     public OptionalLong inUse() {
-        if (IntStream.range(0, config.processes()).noneMatch(this::hasMapping)) {
-            holdings.releaseAll();
-        }
+        holdings.releaseIfNothingIsMapped();
         return manager.inUse();
-    }
-
-    private boolean hasMapping(int pid) {
-        KernelView view = manager.kernel().view();
-        return view.alive(pid)
-                && (view.hasVma(pid, Ids.vpn(0))
-                        || view.vmaRunLength(pid, Ids.vpn(0), config.pages()) < config.pages());
     }
 
     /** The manager refuses it with a pin. */

@@ -231,7 +231,7 @@ public record CheckReport(
         parts.put("exhaustive", exhaustedCasesText);
         if (suiteText != null) {
             parts.put("also tested", suiteText);
-            parts.put("the manager", Phrases.count(optimised.managerChains(), "chain") + ", with pins and CMA");
+            parts.put("the manager", Phrases.count(optimised.managerChains(), "chain"));
             parts.put("thresholds", optimised.describeReach());
         }
         if (!core.summary().isEmpty()) {

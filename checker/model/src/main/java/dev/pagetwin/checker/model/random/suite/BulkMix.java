@@ -93,10 +93,14 @@ final class BulkMix {
         BulkMix mix = new BulkMix(run, random);
         mix.leaveStaleTags();
         mix.fillAddressSpace();
-        if (mix.bounds.mms() == CROWD) {
+        if (mix.isCrowded()) {
             ThresholdOpenings.tagSwapAndShare(mix.bounds, VAS, random).forEach(run::take);
         }
         mix.playRounds(seedOfSingleSteps);
+    }
+
+    private boolean isCrowded() {
+        return bounds.mms() == CROWD;
     }
 
     /** Tags some frames and frees them, so that their next owner finds stale tags in them. */
@@ -110,11 +114,14 @@ final class BulkMix {
 
     private void fillAddressSpace() {
         int privatePages = VAS - random.nextInt(FILE_PAGES + 1);
-        run.take(new Mmap(MM, Va.of(0), privatePages, Prot.RW, /* mte= */ random.nextBoolean()));
-        if (bounds.order() > 0 && random.nextBoolean()) {
+        // Most thresholds need many tagged pages that can go to swap.
+        int oneIn = isCrowded() ? 6 : 2;
+        run.take(new Mmap(MM, Va.of(0), privatePages, Prot.RW, /* mte= */ !random.oneIn(oneIn)));
+        if (bounds.order() > 0 && random.oneIn(oneIn)) {
             faultInLargeFolios(privatePages);
         } else {
-            run.take(new Bulk.Populate(MM, Va.of(0), 1 + random.nextInt(privatePages), Pfn.of(0), /* data= */ 1));
+            int filled = isCrowded() ? privatePages : 1 + random.nextInt(privatePages);
+            run.take(new Bulk.Populate(MM, Va.of(0), filled, Pfn.of(0), /* data= */ 1));
             run.take(new Bulk.SetTags(MM, Va.of(0), privatePages, bounds.granules(), /* tag= */ 14));
         }
         fillWithShmem(Va.of(privatePages), VAS - privatePages);

@@ -24,7 +24,7 @@ public enum SuitePart {
     SNAPSHOTS(SuitePartRuns::snapshots),
     /** Many processes and tags, on machines whose structures change their form within a few steps. */
     TINY_THRESHOLDS(SuitePartRuns::tinyThresholds),
-    /** The same, for the store that keeps only some saved tags in memory. */
+    /** Tiny thresholds in the store that keeps only some saved tags in memory. */
     SPILLED_TAGS(SuitePartRuns::spilledTags),
     /** Each run is a whole exhaustive search. */
     BULK_SEARCH(SuitePartRuns::bulkSearch),

@@ -317,11 +317,19 @@ final class SuitePartRuns {
         }
         addBulkStress(runs, StoreDesign.COMPRESSED, /* pages= */ 20, /* granules= */ 4096);
         addBulkStress(runs, StoreDesign.COMPRESSED, /* pages= */ 36, /* granules= */ 1024);
+        // The numbers of objects and slots outgrow a byte, also in the slab of the frames' tags.
+        Function<RandomNumbers, Bounds> manyObjects = BulkStress.machine(/* pages= */ 300, /* granules= */ 8);
+        runs.addScriptedRuns(
+                "bulk-stress",
+                StoreDesign.SLAB,
+                /* count= */ 1,
+                manyObjects.andThen(bounds -> bounds.withThresholds(2)),
+                BulkStress::run);
         runs.addScriptedRuns(
                 "wide-counts", Reference.MTE, /* count= */ 1, _ -> SHARED_FOLIO, (run, _) -> shareFolio(run));
     }
 
-    /** Its refcount outgrows the field, and its PTEs fill more than a block. */
+    /** The folio's refcount outgrows its field, and the PTEs fill more than a block. */
     private static void shareFolio(LiveRun run) {
         MmId mm = MmId.of(0);
         int pages = 1 << SHARED_FOLIO.order();
@@ -369,7 +377,7 @@ final class SuitePartRuns {
         }
 
         static Bounds tinyMachine(RandomNumbers random) {
-            return machine(/* pages= */ 12, random.pick(ThresholdOpenings.GRANULES))
+            return machine(/* pages= */ 16, random.pick(ThresholdOpenings.GRANULES))
                     .apply(random)
                     .withThresholds(1 + random.nextInt(Bounds.MAX_THRESHOLDS));
         }

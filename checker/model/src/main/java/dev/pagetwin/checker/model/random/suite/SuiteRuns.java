@@ -122,6 +122,10 @@ final class SuiteRuns {
     /** The run searches a preset exhaustively, and then takes the steps of a failure, if there is one. */
     void addSearch(Preset preset, Design design) {
         runs.add(new PlannedRun(PlannedRun.Origin.EXHAUSTIVE, design, Compare.STATE, preset, MAX_STEPS, run -> {
+            // The search relies on snapshots, and here a wrong one gets a plain report.
+            if (!run.take(new Bulk.Snapshot())) {
+                return;
+            }
             Watchdog.beginStep(stuckFrame -> {
                 throw UnshrunkFailure.endlessInSearch(design, preset.bounds(), stuckFrame);
             });

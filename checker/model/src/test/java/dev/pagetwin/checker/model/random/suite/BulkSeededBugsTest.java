@@ -69,7 +69,7 @@ class BulkSeededBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             manager/PageBytes | startOf(own) + PAGE, | startOf(own) + PAGE - 1, | expected 0, found
-            manager/Manager | longTerm && frame >= | false && frame >= | a long-term pin
+            manager/Manager | frame >= config.frames() - config.cmaFrames() | frame >= config.frames() | a long-term pin
             manager/Cma | parts.frames.withhold(first, size); | '' | which is a device's
             manager/Cma | taken.set(first, first + size); | '' | overlaps another
             manager/Manager | must(longTerm ? steps.pinLongTerm(pid, va) : steps.pin(pid, va)); | '' | has left frame
