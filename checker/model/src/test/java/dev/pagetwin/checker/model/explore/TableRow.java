@@ -48,7 +48,7 @@ record TableRow(String preset, String bounds, long states, long transitions, int
         if (isWiderTwin()) {
             return states <= 3_000;
         }
-        return states <= (Features.namedInPreset(preset).size() == 2 ? 90_000 : 5_000);
+        return states <= (Features.namedInPreset(preset).size() == 2 ? 20_000 : 5_000);
     }
 
     @Override
