@@ -33,8 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>The user's regression files.
  *   <li>The random search, whose {@link RunSchedule} mixes its own kinds. In the full self-test it alternates with the
- *       suite and the manager in rounds of doubling length,
- *       and the cores are searched half-way.
+ *       suite and the manager in rounds of doubling length, and the cores are searched half-way.
  *   <li>In the self-test, the counterexamples of the seeded bugs, which test pagetwin rather than the user's edit.
  * </ol>
  *
