@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.random.generate;
 
+import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.spec.preset.Preset;
@@ -35,7 +36,7 @@ public sealed interface ExhaustiveRun permits InterruptedRun, FailingSaves, Page
         }
         long states = runs.stream().filter(PageStates.class::isInstance).count();
         if (states > 0) {
-            parts.add(states * PageStates.CASES_PER_RUN + " pairs of a call and a page's state");
+            parts.add(Phrases.count(states * PageStates.CASES_PER_RUN, "pair") + " of a call and a page's state");
         }
         if (calls > 0) {
             parts.add("every interruption of " + calls + " calls, between any two steps, by one other call"
