@@ -2,8 +2,10 @@
 # manager.sh [MIB LARGE_MIB]: the CPU nanoseconds for a page of the manager's calls, in a process of each size. The
 # default of 256 and 4096 takes 13 GB. If CLASSPATH is set, it replaces this checkout's classes.
 # Each round times the peers at the first size, and then both processes. The peers are fork and munmap on this Linux in
-# 4K pages, and zeroing and copying pages in Java. "ratio" is the first size over its peer, and "growth" the second size
-# over the first. Each figure is the median of seven rounds, after two to warm up.
+# 4K pages, and zeroing and copying in Java: of pages, and for ranges of one MiB at a time. "ratio" is the first size
+# over its peer, and "growth" the second size over the first.
+# Two more tables have the nanoseconds of each Workload, whatever the sizes: half full beside nearly full, and small
+# beside ten times as large. Each figure is the median of seven rounds, after two to warm up.
 set -euo pipefail
 bench=$(dirname "$0")
 classes=${CLASSPATH:-$("$bench/classpath.sh")}

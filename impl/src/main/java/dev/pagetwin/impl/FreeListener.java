@@ -8,6 +8,11 @@ import dev.pagetwin.spec.id.SlotNo;
  * only of what the kernel decides.
  */
 public interface FreeListener {
+    void folioAllocated(@PfnNo int head);
+
+    /** A large folio has lost a mapping, so a split might now free some of its pages. */
+    void largeFolioUnmapped(@PfnNo int head);
+
     void frameFreed(@PfnNo int frame);
 
     void slotFreed(@SlotNo int slot);
@@ -15,5 +20,6 @@ public interface FreeListener {
     /** The block of tag storage that starts at this frame gets its first user. */
     void blockReserved(@PfnNo int block);
 
+    /** It loses its last user. A design may keep it until the kernel allocates one of its frames. */
     void blockReleased(@PfnNo int block);
 }

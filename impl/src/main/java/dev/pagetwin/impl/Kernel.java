@@ -170,6 +170,11 @@ public final class Kernel extends KernelPaths {
         core.swap.setFreeListener(listener);
     }
 
+    /** Call it before the first step. */
+    public void setMappingListener(MappingListener listener) {
+        core.rmap = listener;
+    }
+
     /**
      * Acts like memory pressure on tag storage: if the design has a {@code reclaim} hook, asks it to release each block
      * that holds no tags. {@code report} gets a description of each that it keeps.

@@ -84,6 +84,21 @@ public final class KernelView {
         return k.mms.offset(mm, va);
     }
 
+    /** The first page with a VMA from {@code from} to before {@code end}, or else {@code end}. */
+    public int firstMapped(int mm, int from, int end) {
+        return k.mms.firstMapped(mm, from, end);
+    }
+
+    /** The first page of a shared VMA from {@code from} to before {@code end}, or else {@code end}. */
+    public int firstShared(int mm, int from, int end) {
+        return k.mms.firstShared(mm, from, end);
+    }
+
+    /** {@code ptep_get_lockless}, which may give up and return {@code pte_none}. */
+    public long locklessPte(int mm, @VpnNo int va) {
+        return k.mms.tables().getLockless(mm, va);
+    }
+
     /** The PTE, with the young and dirty bits of its whole contpte block; 0 for {@code pte_none}. */
     public long pte(int mm, @VpnNo int va) {
         pteWatch.before();
@@ -134,6 +149,11 @@ public final class KernelView {
         return k.mms.pins().page(mm, va);
     }
 
+    /** The first address with a pin from {@code from} on, or -1. */
+    public @VpnNo int firstPinned(int mm, int from) {
+        return k.mms.pins().next(mm, from);
+    }
+
     /** Whether the pin has {@code FOLL_WRITE}. */
     public boolean pinWrite(int mm, @VpnNo int va) {
         return k.mms.pins().isForWrite(mm, va);
@@ -161,6 +181,16 @@ public final class KernelView {
     /** Returns -1 if the offset has no swap entry. */
     public @SlotNo int fileSlot(int offset) {
         return k.cache.slot(offset);
+    }
+
+    /** Returns -1 if the page is not in the page cache. */
+    public int offsetOfPage(@PfnNo int pfn) {
+        return k.cache.offset(pfn);
+    }
+
+    /** Returns -1 if the file has no swap entry for the slot. */
+    public int offsetOfSlot(@SlotNo int slot) {
+        return k.cache.offsetOfSlot(slot);
     }
 
     // ---- frames

@@ -1,124 +1,102 @@
 package dev.pagetwin.impl;
 
-import java.util.Arrays;
-import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
+import java.util.Collections;
 
-/**
- * An int array whose elements mostly have a default value. A small one has the dense form, a plain {@code int[]}. A
- * larger one has the sparse form, a hash map of the non-default values.
- */
+/** An int array whose elements mostly have a default value. A chunk of it takes memory once it is written. */
 public final class SparseIntArray {
-
-    /** The value of {@link #nonDefaults} when the count is out of date. */
-    private static final int UNKNOWN = -1;
-
+    private final Thresholds thresholds;
     private final int defaultValue;
     private final int length;
-    private final boolean sparse;
+    private final int shift;
 
-    /** Empty in the sparse form. */
-    private final int[] dense;
+    /** Stands for each chunk that was never written. */
+    private final int[] unwritten;
 
-    private final IntIntHashMap map = new IntIntHashMap();
+    /** Each element is XORed with the default, so that a new chunk needs no filling. */
+    private final int[][] chunks;
 
-    /** The number of non-default values. After {@link #copy} in the dense form, it is {@code UNKNOWN}. */
+    private final int[] nonDefaultsOfChunk;
+    private final Bitmap usedChunks;
     private int nonDefaults;
 
     public SparseIntArray(int length, int defaultValue, Thresholds thresholds) {
-        this(
-                length,
-                defaultValue,
-                thresholds.reach(Threshold.DENSE_ARRAY, length > thresholds.of(Threshold.DENSE_ARRAY)));
-    }
-
-    SparseIntArray(int length, int defaultValue, boolean sparse) {
+        this.thresholds = thresholds;
         this.defaultValue = defaultValue;
         this.length = length;
-        this.sparse = sparse;
-        dense = new int[sparse ? 0 : length];
-        Arrays.fill(dense, defaultValue);
+        shift = thresholds.log2Of(Threshold.ARRAY_CHUNK);
+        unwritten = new int[Math.min(length, 1 << shift)];
+        int chunkCount = Math.ceilDiv(length, 1 << shift);
+        chunks = Collections.nCopies(chunkCount, unwritten).toArray(new int[0][]);
+        nonDefaultsOfChunk = new int[chunkCount];
+        usedChunks = new Bitmap(chunkCount, thresholds);
     }
 
     public int length() {
         return length;
     }
 
-    public int get(int i) {
-        if (!sparse) {
-            return dense[i];
-        }
-        return nonDefaults == 0 ? defaultValue : map.getIfAbsent(i, defaultValue);
-    }
-
-    public void set(int i, int value) {
-        if (!sparse) {
-            int oldValue = dense[i];
-            dense[i] = value;
-            if (oldValue != value && nonDefaults != UNKNOWN) {
-                int added = value == defaultValue ? 0 : 1;
-                int removed = oldValue == defaultValue ? 0 : 1;
-                nonDefaults += added - removed;
-            }
-        } else if (value != defaultValue) {
-            map.put(i, value);
-            nonDefaults = map.size();
-        } else if (nonDefaults != 0) {
-            map.removeKey(i);
-            nonDefaults = map.size();
-        }
-    }
-
     public boolean isAllDefault() {
-        if (nonDefaults == UNKNOWN) {
-            nonDefaults = countNonDefaults(0, length);
-        }
         return nonDefaults == 0;
     }
 
-    private int countNonDefaults(int from, int count) {
-        int n = 0;
-        for (int i = from; i < from + count; i++) {
-            n += dense[i] == defaultValue ? 0 : 1;
+    public int get(int i) {
+        return nonDefaults == 0 ? defaultValue : chunks[i >> shift][inChunk(i)] ^ defaultValue;
+    }
+
+    public void set(int i, int value) {
+        int old = get(i);
+        if (value == old) {
+            return;
         }
-        return n;
+        int chunk = i >> shift;
+        if (chunks[chunk] == unwritten) {
+            chunks[chunk] = new int[unwritten.length];
+        }
+        chunks[chunk][inChunk(i)] = value ^ defaultValue;
+        int added = (old == defaultValue ? 1 : 0) - (value == defaultValue ? 1 : 0);
+        nonDefaults += added;
+        nonDefaultsOfChunk[chunk] += added;
+        if (nonDefaultsOfChunk[chunk] == 0) {
+            usedChunks.remove(chunk);
+        } else {
+            usedChunks.add(chunk);
+        }
+    }
+
+    private int inChunk(int i) {
+        return i & (1 << shift) - 1;
+    }
+
+    /** The first index from {@code from} to before {@code end} without the default value, or else {@code end}. */
+    public int nextNonDefault(int from, int end) {
+        int i = nonDefaults == 0 ? end : from;
+        while (i < end) {
+            if (thresholds.reach(Threshold.ARRAY_CHUNK, /* isAbove= */ nonDefaultsOfChunk[i >> shift] == 0)) {
+                int chunk = usedChunks.next(i >> shift);
+                i = chunk == Bitmap.NONE ? end : chunk << shift;
+            } else if (chunks[i >> shift][inChunk(i)] == 0) {
+                i++;
+            } else {
+                return i;
+            }
+        }
+        return end;
     }
 
     public void clear(int from, int count) {
-        if (nonDefaults == 0) {
-            return;
-        }
-        if (!sparse) {
-            if (nonDefaults != UNKNOWN) {
-                nonDefaults -= countNonDefaults(from, count);
-            }
-            Arrays.fill(dense, from, from + count, defaultValue);
-        } else {
-            for (int i : map.keySet().toArray()) {
-                if (i >= from && i - from < count) {
-                    map.removeKey(i);
-                }
-            }
-            nonDefaults = map.size();
+        int end = from + count;
+        for (int i = nextNonDefault(from, end); i < end; i = nextNonDefault(i + 1, end)) {
+            set(i, defaultValue);
         }
     }
 
     /** The two ranges must not overlap. */
     public void copy(int from, int to, int count) {
-        if (nonDefaults == 0) {
-            return;
-        }
-        if (!sparse) {
-            nonDefaults = UNKNOWN;
-            System.arraycopy(dense, from, dense, to, count);
-            return;
-        }
         clear(to, count);
-        for (int i : map.keySet().toArray()) {
-            if (i >= from && i - from < count) {
-                map.put(i - from + to, map.get(i));
-            }
+        int end = from + count;
+        for (int i = nextNonDefault(from, end); i < end; i = nextNonDefault(i + 1, end)) {
+            set(i - from + to, get(i));
         }
-        nonDefaults = map.size();
     }
 
     // ---- snapshots

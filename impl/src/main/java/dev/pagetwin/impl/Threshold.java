@@ -9,12 +9,14 @@ public enum Threshold {
     SWAP_COUNT(63, 2, 3),
     /** From this refcount or mapcount on, it is kept beside the frame's word. One less than a power of two. */
     PAGE_COUNT(255, 3, 7),
-    /** The PTEs that are counted together, and that one run of a fast loop may span. */
+    /** The PTEs that are counted together, and that one run of a fast loop may span. Fork skips as many VMA bytes. */
     PTE_BLOCK(512, 2, 4),
     /** The blocks that a scan can skip at once. */
     PTE_GROUP(128, 2, 4),
-    /** The length up to which a {@link SparseIntArray} is an array, and no hash map. */
-    DENSE_ARRAY(1 << 16, 1, 16),
+    /** The elements in a chunk of a {@link SparseIntArray}, which a search can skip at once. */
+    ARRAY_CHUNK(512, 2, 4),
+    /** The bits in a word of a {@link Bitmap}. */
+    BITMAP_WORD(64, 2, 4),
     /** The bytes up to which the tags of all frames are one array, and no slab. */
     FLAT_TAGS(1 << 20, 1, 128),
     /** The bytes in a chunk of that slab. */

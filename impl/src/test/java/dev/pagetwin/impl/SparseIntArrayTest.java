@@ -2,54 +2,52 @@ package dev.pagetwin.impl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Arrays;
 import java.util.Random;
-import org.junit.jupiter.api.Test;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SparseIntArrayTest {
     private static final int N = 50;
     private static final int DEFAULT = -1;
 
-    @Test
-    void behavesLikeADenseArray() {
+    @ParameterizedTest
+    @EnumSource(Thresholds.class)
+    void behavesLikeAnArray(Thresholds thresholds) {
         Random random = new Random(2);
-        SparseIntArray array = new SparseIntArray(N, DEFAULT, /* sparse= */ false);
-        SparseIntArray map = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
-        for (int step = 0; step < 100_000; step++) {
-            int at = random.nextInt(N);
+        SparseIntArray sparse = new SparseIntArray(N, DEFAULT, thresholds);
+        SparseIntArray loaded = new SparseIntArray(N, DEFAULT, thresholds);
+        int[] plain = IntStream.generate(() -> DEFAULT).limit(N).toArray();
+        for (int step = 0; step < 5_000; step++) {
             int count = random.nextInt(N / 2);
-            int from = random.nextInt(N - count);
-            switch (random.nextInt(20)) {
+            int from = random.nextInt(N / 2 - count);
+            int to = N / 2 + random.nextInt(N / 2 - count + 1);
+            switch (random.nextInt(8)) {
                 case 0 -> {
-                    array.clear(from, count);
-                    map.clear(from, count);
+                    sparse.clear(from, to - from + count);
+                    Arrays.fill(plain, from, to + count, DEFAULT);
                 }
                 case 1 -> {
-                    boolean inPlace = random.nextBoolean() || from + count > N - count;
-                    int to = inPlace ? from : from + count;
-                    array.copy(from, to, to == from ? 0 : count);
-                    map.copy(from, to, to == from ? 0 : count);
+                    sparse.copy(from, to, count);
+                    System.arraycopy(plain, from, plain, to, count);
                 }
                 default -> {
-                    int value = random.nextInt(5) + DEFAULT;
-                    array.set(at, value);
-                    map.set(at, value);
+                    int at = random.nextInt(N);
+                    plain[at] = random.nextInt(3) + DEFAULT;
+                    sparse.set(at, plain[at]);
                 }
             }
-            assertThat(map.isAllDefault())
-                    .isEqualTo(saved(map).equals(saved(new SparseIntArray(N, DEFAULT, /* sparse= */ true))));
-            assertThat(array.isAllDefault()).isEqualTo(map.isAllDefault());
-            assertThat(saved(map)).isEqualTo(saved(array));
+            loaded.load(new Snapshot.Reader(saved(sparse)));
+
+            assertThat(IntStream.range(0, N).map(loaded::get).toArray()).isEqualTo(plain);
+            assertThat(sparse.isAllDefault()).isEqualTo(Arrays.stream(plain).allMatch(value -> value == DEFAULT));
+            assertThat(sparse.nextNonDefault(from, to))
+                    .isEqualTo(IntStream.range(from, to)
+                            .filter(i -> plain[i] != DEFAULT)
+                            .findFirst()
+                            .orElse(to));
         }
-        SparseIntArray other = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
-        other.load(new Snapshot.Reader(saved(array)));
-        assertThat(saved(other)).isEqualTo(saved(array));
-        SparseIntArray dense = new SparseIntArray(N, DEFAULT, /* sparse= */ false);
-        SparseIntArray sparse = new SparseIntArray(N, DEFAULT, /* sparse= */ true);
-        sparse.set(0, DEFAULT + 1);
-        dense.load(new Snapshot.Reader(saved(sparse)));
-        assertThat(dense.isAllDefault()).as("the array is empty").isFalse();
-        dense.load(new Snapshot.Reader(saved(new SparseIntArray(N, DEFAULT, /* sparse= */ true))));
-        assertThat(dense.isAllDefault()).as("the array is empty").isTrue();
     }
 
     private static Snapshot saved(SparseIntArray ints) {

@@ -78,7 +78,7 @@ public final class Bulk {
     /** {@code fork}, then {@code fork.copy-pte} until all PTEs are copied. */
     public long fork(int mm, int child) {
         long result = steps.fork.fork(mm, child);
-        boolean useFastPaths = fastPaths.isGrantedToForkAndZap();
+        boolean useFastPaths = fastPaths.isGrantedEvenWithoutTagStorage();
         while (result == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
             @VpnNo int va = k.calls.va(mm);
             int handled = useFastPaths ? forkRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
@@ -105,7 +105,7 @@ public final class Bulk {
 
     private long finishZapping(int mm) {
         if (k.calls.is(mm, CallKind.ZAPPING)) {
-            if (fastPaths.isGrantedToForkAndZap()) {
+            if (fastPaths.isGrantedEvenWithoutTagStorage()) {
                 zapRange(mm, k.calls.va(mm), k.calls.last(mm), k.calls.reason(mm));
                 // The range is empty now, so this ends the call.
                 k.zap.finishIfDone(mm);
@@ -245,7 +245,7 @@ public final class Bulk {
         if (va + len > k.geometry.vas()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
         }
-        boolean useFastPaths = fastPaths.isGranted();
+        boolean useFastPaths = fastPaths.isGrantedEvenWithoutTagStorage();
         for (int i = 0; i < len; i++) {
             @VpnNo int at = Ids.vpn(va + i);
             long result = useFastPaths ? setPageTagsAtOnce(mm, at, pattern, i) : setPageTagsBySteps(mm, at, pattern, i);
@@ -265,7 +265,7 @@ public final class Bulk {
     }
 
     private long setPageTagsAtOnce(int mm, @VpnNo int va, TagPattern pattern, int pageInRange) {
-        // One real step checks the access and dirties the PTE.
+        // One real step dirties the PTE, and checks the access. A page that is accessible has tag storage.
         long result = steps.stg.stg(mm, va, /* granule= */ 0, pattern.tag(pageInRange, 0));
         if (result != ResultCode.OK) {
             return result;

@@ -14,12 +14,12 @@ final class FastPathPermission {
     }
 
     /** The fast paths report no hardware events, so they must not run while the checker listens. */
-    boolean isGrantedToForkAndZap() {
+    boolean isGrantedEvenWithoutTagStorage() {
         return referencePaths && !k.frames.hasListener();
     }
 
-    /** The other fast paths do not know that a page may lack tag storage. */
+    /** The fast paths of mprotect and mremap do not know that a page may lack tag storage. */
     boolean isGranted() {
-        return isGrantedToForkAndZap() && !k.storage.isDynamic();
+        return isGrantedEvenWithoutTagStorage() && !k.storage.isDynamic();
     }
 }

@@ -111,6 +111,8 @@ final class ZapRuns extends PteRuns {
         Arrays.fill(ptes, at, at + pages, PteCodec.NONE);
         if (frames.dropMappingsAndReferences(head)) {
             k.pages.free(head);
+        } else {
+            k.release.deferSplit(head);
         }
         return pages;
     }

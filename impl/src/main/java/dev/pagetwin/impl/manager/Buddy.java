@@ -55,6 +55,19 @@ final class Buddy {
         return freeRunAround(number, /* minOrder= */ 0) != NONE;
     }
 
+    /** The first number from {@code from} on that is not free, or NONE. */
+    int nextTaken(int from) {
+        int number = from;
+        while (number < end) {
+            int run = freeRunAround(number, /* minOrder= */ 0);
+            if (run == NONE) {
+                return number;
+            }
+            number = run + (1 << orderIfFree[run - start]);
+        }
+        return NONE;
+    }
+
     /** Allocates a run out of the smallest free one that is large enough, or returns NONE. */
     int take(int order) {
         for (int found = order; found <= maxOrder; found++) {

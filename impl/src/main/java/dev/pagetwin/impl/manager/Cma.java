@@ -1,44 +1,48 @@
 package dev.pagetwin.impl.manager;
 
 import dev.pagetwin.impl.Ids;
+import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.memory.Memory.Reason;
 import dev.pagetwin.spec.memory.Memory.Refused;
-import java.util.BitSet;
 import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /** The buffers that devices have in CMA. To the kernel their frames are free: they are only withheld from it. */
 final class Cma {
     private final Parts parts;
     private final Evacuator evacuator;
-    private final BitSet taken = new BitSet();
+    private final int start;
+    private final int end;
+
+    /** The frames without a buffer or a pinned page. */
+    private final FreeRanges available;
+
     private final IntIntHashMap sizeOfBuffer = new IntIntHashMap();
 
     Cma(Parts parts, Evacuator evacuator) {
         this.parts = parts;
         this.evacuator = evacuator;
+        end = parts.config.frames();
+        start = end - parts.config.cmaFrames();
+        available = FreeRanges.of(start, end - start);
     }
 
-    /** {@code cma_alloc}: the first range without a pinned page, at a multiple of its size from the start of CMA. */
+    /** {@code cma_alloc}. */
     int allocate(int size) {
-        Config config = parts.config;
-        if (size < 1 || size > config.cmaFrames()) {
-            throw new Refused(Reason.INVALID, size + " frames, and CMA has " + config.cmaFrames());
+        if (size < 1 || size > end - start) {
+            throw new Refused(Reason.INVALID, size + " frames, and CMA has " + (end - start));
         }
-        for (int first = config.frames() - config.cmaFrames(); first + size <= config.frames(); first += size) {
-            int nextTaken = taken.nextSetBit(first);
-            if ((nextTaken >= 0 && nextTaken < first + size) || evacuator.anyPinned(first, size)) {
-                continue;
-            }
-            parts.frames.withhold(first, size);
-            if (!evacuator.empty(first, size, /* keep= */ Ids.NO_PFN, VmEvent.MIGRATION_FOR_DEVICE)) {
-                parts.frames.release(first, size);
-                throw new Refused(Reason.NO_MEMORY, "the pages in CMA find no room elsewhere");
-            }
-            taken.set(first, first + size);
-            sizeOfBuffer.put(first, size);
-            return first;
+        if (!available.hasRunOf(size)) {
+            throw new Refused(
+                    Reason.NO_MEMORY, "each range of " + size + " frames in CMA has a buffer or a pinned page");
         }
-        throw new Refused(Reason.NO_MEMORY, "each range of " + size + " frames in CMA has a buffer or a pinned page");
+        int first = available.takeUpTo(size).first();
+        parts.frames.withhold(first, size);
+        sizeOfBuffer.put(first, size);
+        if (!evacuator.empty(first, size, /* keep= */ Ids.NO_PFN, VmEvent.MIGRATION_FOR_DEVICE)) {
+            release(first);
+            throw new Refused(Reason.NO_MEMORY, "the pages in CMA find no room elsewhere");
+        }
+        return first;
     }
 
     void release(int first) {
@@ -46,7 +50,20 @@ final class Cma {
         if (size == 0) {
             throw new Refused(Reason.INVALID, "no buffer starts at frame " + first);
         }
-        taken.clear(first, first + size);
+        available.add(first, size);
         parts.frames.release(first, size);
+    }
+
+    /** A folio has got its first pin, or lost its last. It lies in CMA from its head on, or not at all. */
+    void setPinned(@PfnNo int head, int pages, boolean isPinned) {
+        if (head < start || head >= end) {
+            return;
+        }
+        int pagesInCma = Math.min(pages, end - head);
+        if (isPinned) {
+            available.remove(head, pagesInCma);
+        } else {
+            available.add(head, pagesInCma);
+        }
     }
 }

@@ -121,7 +121,7 @@ public record Config(
                 allFrames(),
                 Math.max(1, slots),
                 Memory.PAGE / Memory.GRANULE,
-                /* offsets= */ 0,
+                /* offsets= */ Math.min(processes * pages, frames + slots),
                 folioOrder,
                 /* devices= */ 1,
                 contPtes,

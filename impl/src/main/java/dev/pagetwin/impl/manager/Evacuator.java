@@ -74,7 +74,7 @@ final class Evacuator {
             return parts.frames.take(Area.ORDINARY, order);
         }
         @PfnNo int frame = tagged ? Ids.NO_PFN : parts.frames.takeOutsideStorage(order);
-        return frame == Ids.NO_PFN ? parts.frames.allocate(order, tagged) : frame;
+        return frame == Ids.NO_PFN ? parts.allocator.allocate(order, tagged) : frame;
     }
 
     private boolean usesTags(@PfnNo int head) {

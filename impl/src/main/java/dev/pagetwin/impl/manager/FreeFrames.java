@@ -2,13 +2,13 @@ package dev.pagetwin.impl.manager;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.KernelView;
-import dev.pagetwin.impl.manager.AllocationPolicy.BadPolicy;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.function.IntPredicate;
+import java.util.function.ObjIntConsumer;
 import org.apiguardian.api.API;
 
 /**
- * The free lists from which an {@link AllocationPolicy} chooses. They have the frames that hold neither data nor tags,
+ * The free lists from which an {@code AllocationPolicy} chooses. They have the frames that hold neither data nor tags,
  * and that are not being emptied for tags or a device. The methods that take frames return the first, or -1.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "5.0")
@@ -21,7 +21,7 @@ public final class FreeFrames {
     }
 
     private final Config config;
-    private final AllocationPolicy policy;
+    private final ObjIntConsumer<FreeFrames> onListed;
     private final KernelView view;
     private final int cmaStart;
     private final int cmaEnd;
@@ -32,14 +32,17 @@ public final class FreeFrames {
     /** For each frame, how many calls of {@link #withhold} keep it off the lists. */
     private final byte[] holds;
 
-    private int lastTaken;
+    // The bounds of the frames that were taken since forgetTaken().
+    private int firstTaken;
+    private int endOfTaken;
 
-    FreeFrames(Config config, AllocationPolicy policy, KernelView view) {
+    /** @param onListed hears of each frame that has returned to the lists */
+    FreeFrames(Config config, KernelView view, boolean listsStorageAsCma, ObjIntConsumer<FreeFrames> onListed) {
         this.config = config;
-        this.policy = policy;
+        this.onListed = onListed;
         this.view = view;
         cmaStart = config.frames() - config.cmaFrames();
-        cmaEnd = policy.listsStorageAsCma() ? config.allFrames() : config.frames();
+        cmaEnd = listsStorageAsCma ? config.allFrames() : config.frames();
         ordinary = Buddy.of(0, cmaStart, view.geometry());
         cma = Buddy.of(cmaStart, cmaEnd, view.geometry());
         storage = Buddy.of(cmaEnd, config.allFrames(), view.geometry());
@@ -61,18 +64,18 @@ public final class FreeFrames {
     }
 
     public @PfnNo int take(Area area, int order) {
-        return taken(listsOf(area).take(order));
+        return taken(listsOf(area).take(order), order);
     }
 
     /** Puts each free run back at the tail of its list, until {@code accepts} likes the first frame of one. */
     public @PfnNo int take(Area area, int order, IntPredicate accepts) {
-        return taken(listsOf(area).take(order, accepts));
+        return taken(listsOf(area).take(order, accepts), order);
     }
 
     /** Takes these very frames, if they are aligned and all free. */
     public boolean takeAt(@PfnNo int first, int order) {
-        boolean wasFree = listsWith(first).takeAt(first, order);
-        taken(wasFree ? first : Buddy.NONE);
+        boolean wasFree = first >= 0 && listsWith(first).takeAt(first, order);
+        taken(wasFree ? first : Buddy.NONE, order);
         return wasFree;
     }
 
@@ -83,7 +86,7 @@ public final class FreeFrames {
         if (frame == Buddy.NONE) {
             frame = cmaFirst ? ordinary.take(order) : takeCmaOutsideStorage(order);
         }
-        return taken(frame);
+        return taken(frame, order);
     }
 
     private int takeCmaOutsideStorage(int order) {
@@ -106,29 +109,31 @@ public final class FreeFrames {
         return view.blockUsers(block) > 0;
     }
 
-    @PfnNo
-    int allocate(int order, boolean tagged) {
-        int listed = countAll();
-        @PfnNo int first = policy.allocate(this, order, tagged);
-        int taken = listed - countAll();
-        if (taken != (first == Ids.NO_PFN ? 0 : 1 << order) || (taken > 0 && first != lastTaken)) {
-            throw new BadPolicy("returns " + first + " for order " + order + ", but has taken " + taken + " frames"
-                    + (taken > 0 ? " from frame " + lastTaken : ""));
-        }
-        if (tagged && first + taken > config.frames()) {
-            throw new BadPolicy("gives a tagged page frame " + Math.max(first, config.frames())
-                    + ", which is tag storage and cannot have tags");
-        }
-        return first;
+    void forgetTaken() {
+        firstTaken = Integer.MAX_VALUE;
+        endOfTaken = 0;
+    }
+
+    int firstTaken() {
+        return firstTaken;
+    }
+
+    int endOfTaken() {
+        return endOfTaken;
+    }
+
+    boolean areInOneArea(@PfnNo int first, int count) {
+        return listsWith(first) == listsWith(Ids.pfn(first + count - 1));
     }
 
     int countAll() {
         return ordinary.freeCount() + cma.freeCount() + storage.freeCount();
     }
 
-    private @PfnNo int taken(int first) {
+    private @PfnNo int taken(int first, int order) {
         if (first != Buddy.NONE) {
-            lastTaken = first;
+            firstTaken = Math.min(firstTaken, first);
+            endOfTaken = Math.max(endOfTaken, first + (1 << order));
         }
         return Ids.pfn(first);
     }
@@ -137,7 +142,7 @@ public final class FreeFrames {
     void put(@PfnNo int frame) {
         if (holds[frame] == 0) {
             listsWith(frame).free(frame);
-            policy.freed(this, frame);
+            onListed.accept(this, frame);
         }
     }
 

@@ -5,21 +5,20 @@ import static dev.pagetwin.impl.manager.Steps.must;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.KernelView;
-import dev.pagetwin.impl.Threshold;
 import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.arch.mte.MteSlab;
-import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.shared.HookWiring;
 import dev.pagetwin.impl.path.shared.Paths;
-import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.TagState;
-import dev.pagetwin.spec.id.VpnNo;
-import dev.pagetwin.spec.memory.Memory;
+import dev.pagetwin.spec.memory.ExtendedMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -28,15 +27,17 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import org.apiguardian.api.API;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The reference implementation as a {@link Memory} that runs by itself. It handles page faults, copies on write,
- * reclaims under pressure, and can use large folios with contpte and lend tag storage to data. Not thread-safe.
+ * The reference implementation as an {@link ExtendedMemory} that runs by itself. It handles page faults, copies on
+ * write, reclaims under pressure, and can use large folios with contpte and lend tag storage to data. Not thread-safe.
  *
- * <p>Its {@link #limits} hold with the default policy, while no page is pinned and no device has a buffer.
+ * <p>Its {@link #limits} hold with the default policy, while no page is pinned, no device has a buffer, and Java's
+ * heap has room for the bytes of the pages.
  */
 @API(status = API.Status.MAINTAINED, since = "5.0")
-public final class Manager implements Memory {
+public final class Manager implements ExtendedMemory {
 
     private final Config config;
     private final Claim claim;
@@ -47,8 +48,15 @@ public final class Manager implements Memory {
     private final Reclaimer reclaimer;
     private final Evacuator evacuator;
     private final PageFaults faults;
+    private final SharedPages shared;
+    private final SystemCalls calls;
+    private final Mmu mmu;
     private final Cma cma;
-    private final int[] pinsOfProcess;
+    private final Pins pins;
+
+    /** Saves the tags if the design does not. */
+    private final @Nullable ArchHooks defaultStore;
+
     private boolean withholdsAllStorage;
 
     /**
@@ -63,8 +71,12 @@ public final class Manager implements Memory {
         this(config, new MteSlab());
     }
 
-    /** @param design a fresh instance of a design for saved tags */
-    public Manager(Config config, ArchHooks design) {
+    /**
+     * @param design a fresh instance, with any of {@link ArchHooks}, {@code PageTableHooks} and
+     *     {@code TagStorageHooks}
+     * @throws IllegalArgumentException if the machine lacks what some of its hooks are for
+     */
+    public Manager(Config config, DesignHooks design) {
         this(config, design, AllocationPolicy.STORAGE_FIRST);
     }
 
@@ -74,7 +86,7 @@ public final class Manager implements Memory {
     }
 
     /** Takes both a design and a policy. */
-    public Manager(Config config, ArchHooks design, AllocationPolicy policy) {
+    public Manager(Config config, DesignHooks design, AllocationPolicy policy) {
         this(config, design, policy, Paths.REFERENCE, Steps::new, Thresholds.REAL);
     }
 
@@ -86,25 +98,34 @@ public final class Manager implements Memory {
     @API(status = API.Status.INTERNAL)
     public Manager(
             Config config,
-            ArchHooks design,
+            DesignHooks design,
             AllocationPolicy policy,
             Paths paths,
             Function<Kernel, Steps> newSteps,
             Thresholds thresholds) {
         this.config = config;
         claim = policy.claim();
+        DesignFit.require(design, config, claim);
         Tuning tuning = new Tuning(/* slotCache= */ false, /* syncDevice= */ true, claim);
-        kernel = new Kernel(config.geometry().with(thresholds), tuning, design, paths);
+        ArchHooks store = design instanceof ArchHooks own ? own : new MteSlab();
+        defaultStore = design instanceof ArchHooks ? null : store;
+        Paths wired = HookWiring.addTo(paths, design, design.getClass(), _ -> {});
+        kernel = new Kernel(config.geometry().with(thresholds), tuning, store, wired);
+        kernel.setDesignState(design);
         view = kernel.view();
         steps = newSteps.apply(kernel);
-        parts = new Parts(config, policy, view, steps);
+        parts = new Parts(config, policy, view, steps, /* hasPteHooks= */ design instanceof PageTableHooks);
         kernel.setFreeListener(parts);
+        kernel.setMappingListener(parts.rmap);
         Migrator migrator = new Migrator(parts);
         reclaimer = new Reclaimer(parts, migrator);
         evacuator = new Evacuator(parts, migrator, reclaimer);
         faults = new PageFaults(parts, migrator, reclaimer, evacuator);
+        shared = new SharedPages(parts);
+        calls = new SystemCalls(parts, faults, shared);
+        mmu = new Mmu(parts, faults);
         cma = new Cma(parts, evacuator);
-        pinsOfProcess = new int[config.processes()];
+        pins = new Pins(parts, mmu, evacuator, cma);
         if (claim == Claim.ALWAYS) {
             parts.frames.withhold(config.frames(), config.storageFrames());
             withholdsAllStorage = true;
@@ -126,222 +147,141 @@ public final class Manager implements Memory {
 
     @Override
     public byte load(int pid, long pointer) {
-        return parts.bytes.load(translateAndCheckTag(pid, pointer, /* write= */ false), offsetOf(pointer));
+        requireProcess(pid);
+        return mmu.load(pid, pointer);
     }
 
     @Override
     public void store(int pid, long pointer, byte value) {
-        parts.bytes.store(translateAndCheckTag(pid, pointer, /* write= */ true), offsetOf(pointer), value);
+        requireProcess(pid);
+        mmu.store(pid, pointer, value);
     }
 
     @Override
     public int ldg(int pid, long pointer) {
-        @VpnNo int va = pageOf(pid, pointer);
-        long pte = walk(pid, va, /* write= */ false);
-        @PfnNo int frame = touch(va, pte);
-        return PteCodec.isTagged(pte) ? view.tagMemory(frame, offsetOf(pointer) / GRANULE) : 0;
+        requireProcess(pid);
+        return mmu.ldg(pid, pointer);
     }
 
     @Override
     public void stg(int pid, long pointer) {
-        @VpnNo int va = pageOf(pid, pointer);
-        long pte = walk(pid, va, /* write= */ true);
-        touch(va, pte);
-        if (PteCodec.isTagged(pte)) {
-            must(steps.stg(pid, va, offsetOf(pointer) / GRANULE, Memory.tag(pointer)));
-        }
+        requireProcess(pid);
+        mmu.stg(pid, pointer);
     }
 
     @Override
     public void loadRange(int pid, long pointer, byte[] bytes) {
-        forEachPage(
-                pid,
-                pointer,
-                bytes.length,
-                /* unit= */ 1,
-                (va, offset, from, length) ->
-                        parts.bytes.load(touch(va, walk(pid, va, /* write= */ false)), offset, bytes, from, length));
+        if (bytes.length > 0) {
+            requireProcess(pid);
+            mmu.loadRange(pid, pointer, bytes);
+        }
     }
 
     @Override
     public void storeRange(int pid, long pointer, byte[] bytes) {
-        forEachPage(
-                pid,
-                pointer,
-                bytes.length,
-                /* unit= */ 1,
-                (va, offset, from, length) ->
-                        parts.bytes.store(touch(va, walk(pid, va, /* write= */ true)), offset, bytes, from, length));
+        if (bytes.length > 0) {
+            requireProcess(pid);
+            mmu.storeRange(pid, pointer, bytes);
+        }
     }
 
     @Override
     public void ldgRange(int pid, long pointer, byte[] tags) {
-        forEachPage(pid, pointer, tags.length, GRANULE, (va, granule, from, length) -> {
-            long pte = walk(pid, va, /* write= */ false);
-            @PfnNo int frame = touch(va, pte);
-            for (int i = 0; i < length; i++) {
-                tags[from + i] = (byte) (PteCodec.isTagged(pte) ? view.tagMemory(frame, granule + i) : 0);
-            }
-        });
+        if (tags.length > 0) {
+            requireProcess(pid);
+            mmu.ldgRange(pid, pointer, tags);
+        }
     }
 
     @Override
     public void stgRange(int pid, long pointer, byte[] tags) {
-        forEachPage(pid, pointer, tags.length, GRANULE, (va, granule, from, length) -> {
-            long pte = walk(pid, va, /* write= */ true);
-            touch(va, pte);
-            if (PteCodec.isTagged(pte) && length == PAGE / GRANULE) {
-                must(steps.setTags(pid, va, (_, index) -> tags[from + index] & 15));
-                return;
-            }
-            for (int i = 0; PteCodec.isTagged(pte) && i < length; i++) {
-                must(steps.stg(pid, va, granule + i, tags[from + i] & 15));
-            }
-        });
-    }
-
-    /** Copies {@code length} elements between the page's {@code first} and the array's {@code from}. */
-    private interface PageCopy {
-        void copy(@VpnNo int va, int first, int from, int length);
-    }
-
-    /** @param unit the bytes of memory for each of the {@code count} elements */
-    private void forEachPage(int pid, long pointer, int count, int unit, PageCopy copy) {
-        int done = 0;
-        while (done < count) {
-            long address = Memory.address(pointer) + (long) done * unit;
-            int first = offsetOf(address) / unit;
-            int length = Math.min(count - done, PAGE / unit - first);
-            copy.copy(pageOf(pid, address), first, done, length);
-            done += length;
+        if (tags.length > 0) {
+            requireProcess(pid);
+            mmu.stgRange(pid, pointer, tags);
         }
-    }
-
-    private @PfnNo int translateAndCheckTag(int pid, long pointer, boolean write) {
-        @VpnNo int va = pageOf(pid, pointer);
-        long pte = walk(pid, va, write);
-        @PfnNo int frame = touch(va, pte);
-        if (PteCodec.isTagged(pte)) {
-            int tag = view.tagMemory(frame, offsetOf(pointer) / GRANULE);
-            if (tag != Memory.tag(pointer)) {
-                throw new Refused(
-                        Reason.TAG_CHECK, "the pointer has tag " + Memory.tag(pointer) + ", and its granule " + tag);
-            }
-        }
-        return frame;
-    }
-
-    /** The PTE, after any page faults. An access that it allows at once is no step. */
-    private long walk(int pid, @VpnNo int va, boolean write) {
-        long pte = view.rawPte(pid, va);
-        if (PageFaults.allows(pte, write)) {
-            return pte;
-        }
-        if (!view.hasVma(pid, va)) {
-            throw new Refused(Reason.SEGV, "page " + va + " is not mapped");
-        }
-        Prot prot = view.vmaProt(pid, va);
-        if (!(write ? prot.writable() : prot.readable())) {
-            throw new Refused(Reason.SEGV, "page " + va + " is not " + (write ? "writable" : "readable"));
-        }
-        return faults.resolve(pid, va, write);
-    }
-
-    /** Marks and returns the frame. Like a TLB, trusts the contiguous bit, and takes the low bits from the address. */
-    private @PfnNo int touch(@VpnNo int va, long pte) {
-        int lowBits = PteCodec.isCont(pte) ? config.contPtes() - 1 : 0;
-        int frame = PteCodec.pfn(pte) & ~lowBits | va & lowBits;
-        parts.referenced[frame] = true;
-        return Ids.pfn(frame);
-    }
-
-    private @VpnNo int pageOf(int pid, long pointer) {
-        requireProcess(pid);
-        long page = Memory.address(pointer) / PAGE;
-        if (page >= config.pages()) {
-            throw new Refused(Reason.SEGV, "page " + page + " is not mapped");
-        }
-        return Ids.vpn((int) page);
-    }
-
-    private static int offsetOf(long pointer) {
-        return (int) pointer & PAGE - 1;
     }
 
     // ---- system calls
 
     @Override
     public void mmap(int pid, int page, int pages, Prot prot, boolean tagged) {
+        mmap(pid, page, pages, prot, tagged, Set.of());
+    }
+
+    /** Refused with {@code NO_MEMORY} if all shared pages together would outnumber the frames and the slots. */
+    @Override
+    public void mmap(int pid, int page, int pages, Prot prot, boolean tagged, Set<MapFlag> flags) {
         Objects.requireNonNull(prot, "prot");
-        unmap(pid, page, pages);
-        must(steps.mmap(pid, Ids.vpn(page), pages, prot, tagged));
+        requireRange(pid, page, pages);
+        require(!flags.contains(MapFlag.NOREPLACE) || isHole(pid, page, pages), "a page of the range is mapped");
+        boolean isShared = flags.contains(MapFlag.SHARED);
+        if (isShared && !shared.hasRoomFor(pid, page, pages)) {
+            throw new Refused(Reason.NO_MEMORY, "the shared pages would not fit in RAM and swap");
+        }
+        calls.munmap(pid, page, pages);
+        if (isShared) {
+            shared.mmap(pid, page, pages, prot, tagged);
+        } else {
+            must(steps.mmap(pid, Ids.vpn(page), pages, prot, tagged));
+        }
         followTaggedVmas();
     }
 
     @Override
     public void munmap(int pid, int page, int pages) {
-        unmap(pid, page, pages);
-        followTaggedVmas();
-    }
-
-    private void unmap(int pid, int page, int pages) {
         requireRange(pid, page, pages);
-        int end = page + pages;
-        int va = page;
-        while (va < end) {
-            int hole = firstHole(pid, va, end);
-            if (hole > va) {
-                must(steps.munmap(pid, Ids.vpn(va), hole - va));
-            }
-            va = hole == end ? end : hole + view.vmaRunLength(pid, Ids.vpn(hole), end - hole);
-        }
+        calls.munmap(pid, page, pages);
+        followTaggedVmas();
     }
 
     @Override
     public void mprotect(int pid, int page, int pages, Prot prot, boolean tagged) {
         Objects.requireNonNull(prot, "prot");
         requireMapped(pid, page, pages);
-        must(steps.mprotect(pid, Ids.vpn(page), pages, prot, tagged));
+        calls.mprotect(pid, Ids.vpn(page), pages, prot, tagged);
         followTaggedVmas();
     }
 
+    /** Also refused if it would add pages to shared ones. */
     @Override
     public void mremap(int pid, int page, int pages, int to, int newPages) {
         requireMapped(pid, page, pages);
         requireRange(pid, to, newPages);
         require(view.vmaRunLength(pid, Ids.vpn(page), pages) == pages, "the pages are not all mapped alike");
+        if (view.vmaOffset(pid, Ids.vpn(page)) >= 0) {
+            require(shared.areInOrder(pid, page, pages), "the pages are not as one mmap has shared them");
+            require(newPages <= pages, "a shared mapping does not grow");
+        }
         if (to == page) {
-            require(newPages <= pages || isHole(pid, page + pages, newPages - pages), "the added pages are mapped");
-            must(steps.mremap(pid, Ids.vpn(page), pages, newPages, Ids.NO_VPN));
-            return;
+            require(isHole(pid, page + pages, newPages - pages), "the added pages are mapped");
+        } else {
+            require(to >= page + pages || page >= to + newPages, "the two ranges overlap");
         }
-        require(to >= page + pages || page >= to + newPages, "the two ranges overlap");
-        must(steps.mremap(pid, Ids.vpn(page), pages, newPages, Ids.vpn(to)));
-        for (int va = to; va < to + Math.min(pages, newPages); va++) {
-            long pte = view.rawPte(pid, Ids.vpn(va));
-            if (PteCodec.isPresent(pte)) {
-                parts.rmap.add(PteCodec.pfn(pte), pid, Ids.vpn(va));
-            }
-        }
+        calls.mremap(pid, page, pages, to, newPages);
         followTaggedVmas();
+    }
+
+    @Override
+    public boolean mremapMayMove(int pid, int page, int pages, int to, int newPages) {
+        requireRange(pid, page, pages);
+        requireRange(pid, to, newPages);
+        boolean hasRoom = newPages <= config.pages() - page && isHole(pid, page + pages, newPages - pages);
+        mremap(pid, page, pages, hasRoom ? page : to, newPages);
+        return !hasRoom;
+    }
+
+    @Override
+    public void advise(int pid, int page, int pages, ForkAdvice advice) {
+        requireMapped(pid, page, pages);
+        int end = page + pages;
+        require(advice != ForkAdvice.WIPEONFORK || view.firstShared(pid, page, end) == end, "a page is shared");
+        must(steps.adviseFork(pid, Ids.vpn(page), pages, dev.pagetwin.spec.id.ForkAdvice.valueOf(advice.name())));
     }
 
     @Override
     public void dontNeed(int pid, int page, int pages) {
         requireMapped(pid, page, pages);
-        int last = page + pages - 1;
-        // Each zap step searches from the start of its call's range, so a long range takes several calls.
-        Thresholds thresholds = view.geometry().thresholds();
-        int pagesOfCall = thresholds.of(Threshold.DONTNEED_PAGES);
-        thresholds.reach(Threshold.DONTNEED_PAGES, /* isAbove= */ pages > pagesOfCall);
-        for (@VpnNo int va = view.firstPopulated(pid, page, last);
-                va != Ids.NO_VPN;
-                va = view.firstPopulated(pid, va + pagesOfCall, last)) {
-            must(steps.dontNeed(pid, va, Math.min(pagesOfCall, last - va + 1)));
-            while (view.calls().is(pid, CallKind.ZAPPING)) {
-                must(steps.zap(pid));
-            }
-        }
+        calls.dontNeed(pid, page, pages);
     }
 
     @Override
@@ -350,22 +290,21 @@ public final class Manager implements Memory {
         reclaimer.pageOut(pid, page, page + pages - 1);
     }
 
-    /** Also refused while the process has a pinned page. */
+    /** The child gets its own copy of each private page in a pinned folio at once, so memory may run out. */
     @Override
     public void fork(int pid, int child) {
         requireProcess(pid);
         require(child >= 0 && child < config.processes(), "processes are numbered 0 to " + (config.processes() - 1));
         require(!view.alive(child), "process " + child + " exists");
-        require(pinsOfProcess[pid] == 0, "process " + pid + " has pinned pages");
-        must(steps.fork(pid, child));
+        calls.fork(pid, child);
     }
 
     @Override
     public void exit(int pid) {
         requireProcess(pid);
         require(pid != 0, "process 0 cannot exit");
-        must(steps.exit(pid));
-        pinsOfProcess[pid] = 0;
+        pins.unpinAll(pid);
+        calls.exit(pid);
         followTaggedVmas();
     }
 
@@ -411,26 +350,15 @@ public final class Manager implements Memory {
      */
     public void pin(int pid, int page, boolean longTerm) {
         requireRange(pid, page, 1);
-        @VpnNo int va = Ids.vpn(page);
-        require(view.pinnedPage(pid, va) == Ids.NO_PFN, "page " + page + " is pinned");
-        @PfnNo int frame = touch(va, walk(pid, va, /* write= */ true));
-        for (int moves = 0; longTerm && frame >= config.frames() - config.cmaFrames(); moves++) {
-            // A tagged page may have to move back for its tag storage, and would then move to and fro.
-            if (moves > 0 || !evacuator.moveAway(frame, /* keep= */ frame, VmEvent.MIGRATION_FOR_PIN)) {
-                throw new Refused(Reason.NO_MEMORY, "page " + page + " finds no room in ordinary memory");
-            }
-            frame = touch(va, walk(pid, va, /* write= */ true));
-        }
-        must(longTerm ? steps.pinLongTerm(pid, va) : steps.pin(pid, va));
-        pinsOfProcess[pid]++;
+        require(view.pinnedPage(pid, Ids.vpn(page)) == Ids.NO_PFN, "page " + page + " is pinned");
+        pins.pin(pid, Ids.vpn(page), longTerm);
     }
 
     /** Drops the pin that was taken at this address, even if the page is no longer mapped there. */
     public void unpin(int pid, int page) {
         requireRange(pid, page, 1);
         require(view.pinnedPage(pid, Ids.vpn(page)) != Ids.NO_PFN, "page " + page + " is not pinned");
-        must(steps.unpin(pid, Ids.vpn(page)));
-        pinsOfProcess[pid]--;
+        pins.unpin(pid, Ids.vpn(page));
     }
 
     /** {@code cma_alloc}: empties consecutive frames of CMA for a device, and returns the first. */
@@ -451,6 +379,9 @@ public final class Manager implements Memory {
                 config.allFrames() - parts.frames.countAll() - storageUse().withheld();
         List<String> leakedTags = new ArrayList<>();
         view.leakedTags(leakedTags::add);
+        if (defaultStore != null) {
+            defaultStore.leakedTags(leakedTags::add);
+        }
         long framesAndSlots = frames + config.slots() - parts.slots.freeCount();
         // Each buffer belongs to a frame or slot, so more of them are a leak.
         return OptionalLong.of(Math.max(framesAndSlots, parts.bytes.buffersInUse()) + leakedTags.size());
@@ -490,24 +421,22 @@ public final class Manager implements Memory {
     }
 
     public StorageUse storageUse() {
-        int data = 0;
-        int tags = 0;
-        for (int number = config.frames(); number < config.allFrames(); number++) {
-            if (!view.isFree(Ids.pfn(number))) {
-                data++;
-            } else if (holdsTags(parts.frames.blockOf(Ids.pfn(number)))) {
-                tags++;
-            }
-        }
+        int data = parts.storageWithData;
+        int tags = claim == Claim.ALWAYS ? countStorageWithTags() : parts.storageWithTags;
         int idle = config.storageFrames() - data - tags;
         return withholdsAllStorage ? new StorageUse(data, tags, idle, 0) : new StorageUse(data, tags, 0, idle);
     }
 
-    private boolean holdsTags(@PfnNo int block) {
-        if (claim != Claim.ALWAYS) {
-            return parts.frames.holdsTags(block);
+    /** Storage that is set aside at boot counts no users. */
+    private int countStorageWithTags() {
+        int tags = 0;
+        for (int block = config.frames(); block < config.allFrames(); block += config.blockFrames()) {
+            tags += holdsTags(block) ? config.blockFrames() : 0;
         }
-        // Storage that is set aside at boot counts no users.
+        return tags;
+    }
+
+    private boolean holdsTags(int block) {
         int first = (block - config.frames()) * config.ratio();
         int end = Math.min(config.frames(), first + config.ratio() * config.blockFrames());
         for (int frame = first; frame < end; frame++) {
@@ -537,22 +466,15 @@ public final class Manager implements Memory {
 
     private void requireMapped(int pid, int page, int pages) {
         requireRange(pid, page, pages);
-        int hole = firstHole(pid, page, page + pages);
+        int hole = calls.firstHole(pid, page, page + pages);
         if (hole < page + pages) {
             throw new Refused(Reason.INVALID, "page " + hole + " is not mapped");
         }
     }
 
-    private int firstHole(int pid, int page, int end) {
-        int va = page;
-        while (va < end && view.hasVma(pid, Ids.vpn(va))) {
-            va += view.vmaRunLength(pid, Ids.vpn(va), end - va);
-        }
-        return va;
-    }
-
+    /** True for no pages, or fewer. */
     private boolean isHole(int pid, int page, int pages) {
-        return !view.hasVma(pid, Ids.vpn(page)) && view.vmaRunLength(pid, Ids.vpn(page), pages) == pages;
+        return pages <= 0 || view.firstMapped(pid, page, page + pages) == page + pages;
     }
 
     private static void require(boolean condition, String otherwise) {

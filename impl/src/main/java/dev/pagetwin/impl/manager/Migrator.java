@@ -5,8 +5,8 @@ import static dev.pagetwin.impl.manager.Steps.must;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.manager.ReverseMap.Mapping;
-import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.PfnNo;
+import dev.pagetwin.spec.id.SlotNo;
 import java.util.List;
 
 /** Splits and migrates a folio that is not pinned. Either fails if the design cannot save the folio's tags. */
@@ -31,10 +31,21 @@ final class Migrator {
         must(steps.split(head));
         remap(mappings);
         for (int i = 0; i < pages; i++) {
-            must(steps.migrateFinish(Ids.pfn(head + i)));
+            @PfnNo int frame = Ids.pfn(head + i);
+            must(steps.migrateFinish(frame));
+            freeIfOnlyCached(frame);
+            parts.reclaimable.add(frame);
         }
         parts.count(VmEvent.SPLIT, 1);
         return true;
+    }
+
+    /** {@code free_folio_and_swap_cache}. A folio stays in the swap cache if the design has failed to save its tags. */
+    private void freeIfOnlyCached(@PfnNo int frame) {
+        @SlotNo int slot = view.folioSlot(frame);
+        if (slot != Ids.NO_SLOT && view.swapCount(slot) == 0 && view.mapcount(frame) == 0) {
+            must(steps.freeSwap(frame));
+        }
     }
 
     /** Moves the folio to frames that the caller has taken. They go back to the free lists if that fails. */
@@ -55,6 +66,7 @@ final class Migrator {
         must(steps.migrateMove(head));
         remap(mappings);
         must(steps.migrateFinish(head));
+        parts.reclaimable.add(to);
         parts.count(reason, pages);
         return true;
     }
@@ -75,7 +87,6 @@ final class Migrator {
     private void remap(List<Mapping> mappings) {
         for (Mapping mapping : mappings) {
             must(steps.migrateRemap(mapping.mm(), mapping.va()));
-            parts.rmap.add(PteCodec.pfn(view.rawPte(mapping.mm(), mapping.va())), mapping.mm(), mapping.va());
         }
     }
 }

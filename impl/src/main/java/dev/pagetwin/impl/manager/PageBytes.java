@@ -2,12 +2,14 @@ package dev.pagetwin.impl.manager;
 
 import static dev.pagetwin.spec.memory.Memory.PAGE;
 
+import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Threshold;
 import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
+import dev.pagetwin.spec.memory.Memory.Reason;
+import dev.pagetwin.spec.memory.Memory.Refused;
 import java.util.Arrays;
-import org.eclipse.collections.impl.stack.mutable.primitive.IntArrayStack;
 
 /**
  * The bytes of frames and slots. Each refers to a buffer, which a copy shares until a store changes it. So a page costs
@@ -21,22 +23,32 @@ final class PageBytes {
     private final int chunkShift;
     private final int[] bufferOfFrame;
     private final int[] bufferOfSlot;
-    private final IntArrayStack freeBuffers = new IntArrayStack();
     private byte[][] chunks;
+
+    /** For a free buffer, the next free one, negated. So a free allocates nothing, and works in a full heap. */
     private int[] references;
+
+    private int firstFree = ZEROS;
     private int bufferCount = 1;
+    private int buffersInUse;
 
     PageBytes(int frames, int slots, Thresholds thresholds) {
         this.thresholds = thresholds;
         chunkShift = thresholds.log2Of(Threshold.BYTE_CHUNK);
         chunks = new byte[][] {new byte[PAGE << chunkShift]};
         references = new int[1 << chunkShift];
-        bufferOfFrame = new int[frames];
+        bufferOfFrame = new int[frames + 1];
         bufferOfSlot = new int[slots];
     }
 
     int buffersInUse() {
-        return bufferCount - 1 - freeBuffers.size();
+        return buffersInUse;
+    }
+
+    /** A frame beyond the real ones, which is only read. */
+    @PfnNo
+    int zeroPage() {
+        return Ids.pfn(bufferOfFrame.length - 1);
     }
 
     byte load(@PfnNo int frame, int offset) {
@@ -50,7 +62,7 @@ final class PageBytes {
             if (load(frame, offset) == value) {
                 return;
             }
-            buffer = unshare(frame);
+            buffer = unshare(frame, /* keepsBytes= */ true);
         }
         chunkOf(buffer)[startOf(buffer) + offset] = value;
     }
@@ -61,7 +73,10 @@ final class PageBytes {
     }
 
     void store(@PfnNo int frame, int offset, byte[] bytes, int from, int length) {
-        int buffer = references[bufferOfFrame[frame]] == 1 ? bufferOfFrame[frame] : unshare(frame);
+        int buffer = bufferOfFrame[frame];
+        if (references[buffer] != 1) {
+            buffer = unshare(frame, /* keepsBytes= */ length < PAGE);
+        }
         System.arraycopy(bytes, from, chunkOf(buffer), startOf(buffer) + offset, length);
     }
 
@@ -95,36 +110,50 @@ final class PageBytes {
 
     private void dropReference(int buffer) {
         if (buffer != ZEROS && --references[buffer] == 0) {
-            freeBuffers.push(buffer);
+            references[buffer] = -firstFree;
+            firstFree = buffer;
+            buffersInUse--;
         }
     }
 
     /** Gives the frame a buffer of its own, and returns that. */
-    private int unshare(@PfnNo int frame) {
+    private int unshare(@PfnNo int frame, boolean keepsBytes) {
         int shared = bufferOfFrame[frame];
-        int own = freeBuffers.isEmpty() ? newBuffer() : freeBuffers.pop();
+        int own = firstFree == ZEROS ? newBuffer() : firstFree;
+        firstFree = -references[own];
+        buffersInUse++;
         references[own] = 1;
         bufferOfFrame[frame] = own;
         dropReference(shared);
-        if (shared == ZEROS) {
+        if (keepsBytes && shared == ZEROS) {
             Arrays.fill(chunkOf(own), startOf(own), startOf(own) + PAGE, (byte) 0);
-        } else {
+        } else if (keepsBytes) {
             System.arraycopy(chunkOf(shared), startOf(shared), chunkOf(own), startOf(own), PAGE);
         }
         return own;
     }
 
     private int newBuffer() {
-        if (bufferCount == references.length) {
-            references = Arrays.copyOf(references, 2 * bufferCount);
-            byte[][] grown = new byte[2 * chunks.length][0];
-            System.arraycopy(chunks, 0, grown, 0, chunks.length);
-            chunks = grown;
-        }
         if (thresholds.reach(Threshold.BYTE_CHUNK, startOf(bufferCount) == 0)) {
-            chunks[bufferCount >> chunkShift] = new byte[PAGE << chunkShift];
+            try {
+                addChunk();
+            } catch (OutOfMemoryError _) {
+                throw new Refused(Reason.NO_MEMORY, "Java's heap has no room for the bytes of another page");
+            }
         }
         return bufferCount++;
+    }
+
+    /** May fail at any allocation, and then be called again. */
+    private void addChunk() {
+        HeapReserve.require();
+        if (bufferCount == references.length) {
+            byte[][] grown = new byte[2 * chunks.length][0];
+            System.arraycopy(chunks, 0, grown, 0, chunks.length);
+            references = Arrays.copyOf(references, 2 * bufferCount);
+            chunks = grown;
+        }
+        chunks[bufferCount >> chunkShift] = new byte[PAGE << chunkShift];
     }
 
     private byte[] chunkOf(int buffer) {

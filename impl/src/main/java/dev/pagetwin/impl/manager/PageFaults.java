@@ -16,7 +16,7 @@ import org.eclipse.collections.impl.list.mutable.primitive.IntArrayList;
 
 /** Gives a PTE its page: {@code handle_mm_fault}, and {@code try_to_unuse} for swapoff. */
 final class PageFaults {
-    /** Far more than a swap-in, a copy, and tag storage for both pages take. Only a bug gets there. */
+    /** Far more than a swap-in, a copy, and tag storage for both pages take. */
     private static final int MAX_FAULTS_OF_ACCESS = 32;
 
     private final Parts parts;
@@ -50,7 +50,10 @@ final class PageFaults {
             if (allows(pte, write)) {
                 return pte;
             } else if (pte == PteCodec.NONE) {
-                mapZeroed(mm, va, write);
+                populate(mm, va, write);
+            } else if (PteCodec.isZero(pte)) {
+                must(steps.zeroPageCow(mm, va, allocateOrRefuse(view.vmaMte(mm, va), /* keep= */ Ids.NO_PFN)));
+                countNew(mm, va, /* pages= */ 1);
             } else if (PteCodec.isSwap(pte)) {
                 swapIn(mm, va);
             } else if (PteCodec.isWaiting(pte)) {
@@ -61,25 +64,39 @@ final class PageFaults {
                 copyOnWrite(mm, va, PteCodec.pfn(pte));
             }
         }
+        if (PteCodec.isWaiting(view.rawPte(mm, va))) {
+            // The page has moved to and fro, because the design fails to migrate the data out of each block.
+            throw new Refused(Reason.NO_MEMORY, "no block of tag storage can be emptied for page " + va);
+        }
         throw new IllegalStateException("process " + mm + " faults on page " + va + " without end");
     }
 
     // ---- new pages
 
-    /** A write gets a large folio if one is free: nothing is reclaimed for it. */
-    private void mapZeroed(int mm, @VpnNo int va, boolean write) {
+    private void populate(int mm, @VpnNo int va, boolean write) {
+        if (view.vmaOffset(mm, va) >= 0) {
+            mapShared(mm, va, write);
+        } else if (write) {
+            mapZeroed(mm, va);
+        } else {
+            must(steps.zeroPageFault(mm, va));
+        }
+    }
+
+    /** Takes a large folio if one is free: nothing is reclaimed for it. */
+    private void mapZeroed(int mm, @VpnNo int va) {
         boolean tagged = view.vmaMte(mm, va);
         int order = config.folioOrder();
         @VpnNo int first = Ids.vpn(va & -(1 << order));
-        boolean mayBeLarge = order > 0 && write && isEmptyInOneVma(mm, first, 1 << order);
-        @PfnNo int head = mayBeLarge ? frames.allocate(order, tagged) : Ids.NO_PFN;
+        boolean mayBeLarge = order > 0 && isEmptyInOneVma(mm, first, 1 << order);
+        @PfnNo int head = mayBeLarge ? parts.allocator.allocate(order, tagged) : Ids.NO_PFN;
         if (head == Ids.NO_PFN) {
             @PfnNo int frame = allocateOrRefuse(tagged, /* keep= */ Ids.NO_PFN);
-            must(steps.fault(mm, va, write, frame));
-            mappedNew(mm, va, frame, /* pages= */ 1);
+            must(steps.writeFault(mm, va, frame));
+            countNew(mm, va, /* pages= */ 1);
         } else {
             must(steps.largeFault(mm, first, order, head));
-            mappedNew(mm, first, head, 1 << order);
+            countNew(mm, first, 1 << order);
             parts.count(VmEvent.LARGE_FOLIO, 1);
         }
     }
@@ -90,10 +107,7 @@ final class PageFaults {
                 && view.vmaRunLength(mm, first, pages) == pages;
     }
 
-    private void mappedNew(int mm, @VpnNo int va, @PfnNo int head, int pages) {
-        for (int i = 0; i < pages; i++) {
-            parts.rmap.add(Ids.pfn(head + i), mm, Ids.vpn(va + i));
-        }
+    private void countNew(int mm, @VpnNo int va, int pages) {
         parts.count(view.vmaMte(mm, va) ? VmEvent.TAGGED_ALLOCATION : VmEvent.UNTAGGED_ALLOCATION, pages);
     }
 
@@ -111,18 +125,55 @@ final class PageFaults {
         must(steps.cowCopy(mm, va, copy));
         parts.bytes.copy(copy, shared);
         must(steps.cowMap(mm));
-        mappedNew(mm, va, copy, /* pages= */ 1);
+        countNew(mm, va, /* pages= */ 1);
+    }
+
+    /** {@code copy_present_page}: fork's next PTE maps a pinned page, so the child gets a copy. */
+    void copyForChild(int mm, @VpnNo int va) {
+        @PfnNo int pinned = PteCodec.pfn(view.rawPte(mm, va));
+        @PfnNo int copy = allocateOrRefuse(view.vmaMte(mm, va), /* keep= */ pinned);
+        must(steps.forkCopy(mm, copy));
+        parts.bytes.copy(copy, pinned);
+        countNew(mm, va, /* pages= */ 1);
     }
 
     private @PfnNo int allocateOrRefuse(boolean tagged, @PfnNo int keep) {
-        @PfnNo int frame = frames.allocate(/* order= */ 0, tagged);
+        @PfnNo int frame = parts.allocator.allocate(/* order= */ 0, tagged);
         if (frame == Ids.NO_PFN) {
-            frame = reclaimer.reclaimFor(() -> frames.allocate(/* order= */ 0, tagged), keep);
+            frame = reclaimer.reclaimFor(() -> parts.allocator.allocate(/* order= */ 0, tagged), keep);
         }
         if (frame == Ids.NO_PFN) {
             throw new Refused(Reason.NO_MEMORY, "no frame is free, and none can be swapped out");
         }
         return frame;
+    }
+
+    // ---- shmem
+
+    /** {@code shmem_fault}. */
+    private void mapShared(int mm, @VpnNo int va, boolean write) {
+        int offset = view.vmaOffset(mm, va);
+        @SlotNo int slot = view.fileSlot(offset);
+        if (slot != Ids.NO_SLOT) {
+            swapInShared(mm, va, slot);
+        } else if (view.filePage(offset) == Ids.NO_PFN) {
+            must(steps.shmemAdd(offset, allocateOrRefuse(view.vmaMte(mm, va), /* keep= */ Ids.NO_PFN)));
+            countNew(mm, va, /* pages= */ 1);
+        }
+        must(steps.shmemFault(mm, va, write));
+    }
+
+    private void swapInShared(int mm, @VpnNo int va, @SlotNo int slot) {
+        if (view.cachedAt(slot) == Ids.NO_PFN) {
+            @PfnNo int frame = allocateOrRefuse(view.vmaMte(mm, va), /* keep= */ Ids.NO_PFN);
+            must(steps.shmemLookup(mm, va));
+            must(steps.swapRead(mm, frame, /* bypass= */ false));
+            readSlot(slot, frame);
+            countNew(mm, va, /* pages= */ 1);
+        } else {
+            must(steps.shmemLookup(mm, va));
+        }
+        must(steps.shmemSwapIn(mm));
     }
 
     // ---- swap
@@ -136,11 +187,10 @@ final class PageFaults {
             must(steps.swapRead(mm, frame, /* bypass= */ view.swapCount(slot) == 1));
             readSlot(slot, frame);
             must(steps.swapMap(mm));
-            mappedNew(mm, va, frame, /* pages= */ 1);
+            countNew(mm, va, /* pages= */ 1);
         } else {
             must(steps.swapLookup(mm, va));
             must(steps.swapMap(mm));
-            parts.rmap.add(frame, mm, va);
         }
         freeSlotIfUnused(slot);
     }
@@ -152,23 +202,32 @@ final class PageFaults {
 
     /** The step is rejected while another slot of a large folio is in use. That slot's turn frees them all. */
     private void freeSlotIfUnused(@SlotNo int slot) {
-        if (view.cachedAt(slot) != Ids.NO_PFN && view.swapCount(slot) == 0) {
-            steps.freeSwap(view.cachedAt(slot));
+        @PfnNo int cached = view.cachedAt(slot);
+        if (cached == Ids.NO_PFN) {
+            return;
         }
+        @PfnNo int head = view.head(cached);
+        if (view.swapCount(slot) == 0) {
+            steps.freeSwap(cached);
+        }
+        parts.reclaimable.add(head);
     }
 
     void swapoff() {
         must(steps.swapoff());
         try {
-            for (int mm = 0; mm < config.processes(); mm++) {
+            int mm = 0;
+            do {
                 unuseAll(mm);
+                mm = parts.rmap.processes.next(mm);
+            } while (mm != 0);
+            for (int slot = parts.slots.nextTaken(0); slot != Buddy.NONE; slot = parts.slots.nextTaken(slot + 1)) {
+                unuseShared(Ids.slot(slot));
+                freeSlotIfUnused(Ids.slot(slot));
             }
         } catch (Refused noMemory) {
             steps.swapoffInterrupt();
             throw noMemory;
-        }
-        for (int slot = 0; slot < config.slots(); slot++) {
-            freeSlotIfUnused(Ids.slot(slot));
         }
         must(steps.swapoffFinish());
     }
@@ -177,14 +236,25 @@ final class PageFaults {
         int last = config.pages() - 1;
         for (@VpnNo int va = view.firstSwapped(mm, 0, last); va != Ids.NO_VPN; va = view.firstSwapped(mm, va, last)) {
             @SlotNo int slot = view.pteSlot(mm, va);
-            if (view.cachedAt(slot) == Ids.NO_PFN) {
-                @PfnNo int frame = allocateOrRefuse(view.vmaMte(mm, va), /* keep= */ Ids.NO_PFN);
-                must(steps.readahead(slot, frame));
-                readSlot(slot, frame);
-            }
+            readIntoSwapCache(slot, view.vmaMte(mm, va));
             must(steps.unuse(mm, va));
-            parts.rmap.add(view.cachedAt(slot), mm, va);
             freeSlotIfUnused(slot);
+        }
+    }
+
+    private void unuseShared(@SlotNo int slot) {
+        int offset = view.offsetOfSlot(slot);
+        if (offset >= 0) {
+            readIntoSwapCache(slot, /* tagged= */ false);
+            must(steps.shmemUnuse(offset));
+        }
+    }
+
+    private void readIntoSwapCache(@SlotNo int slot, boolean tagged) {
+        if (view.cachedAt(slot) == Ids.NO_PFN) {
+            @PfnNo int frame = allocateOrRefuse(tagged, /* keep= */ Ids.NO_PFN);
+            must(steps.readahead(slot, frame));
+            readSlot(slot, frame);
         }
     }
 
@@ -236,7 +306,9 @@ final class PageFaults {
     /** Splits the page's folio, or else moves the page to a frame whose block can be emptied. */
     private void relocate(@PfnNo int frame) {
         if (view.pincount(frame) > 0) {
-            throw new Refused(Reason.NO_MEMORY, "the page is pinned where it cannot have tags");
+            throw new Refused(
+                    Reason.NO_MEMORY,
+                    "the page cannot move to where it can have tags, since " + parts.rmap.describePinOf(frame));
         }
         boolean hasChanged = view.order(frame) > 0
                 ? migrator.split(view.head(frame))

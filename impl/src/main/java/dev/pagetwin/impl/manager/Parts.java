@@ -1,6 +1,7 @@
 package dev.pagetwin.impl.manager;
 
 import dev.pagetwin.impl.FreeListener;
+import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
@@ -11,24 +12,37 @@ final class Parts implements FreeListener {
     final KernelView view;
     final Steps steps;
     final FreeFrames frames;
+    final FrameAllocator allocator;
     final Buddy slots;
     final PageBytes bytes;
     final ReverseMap rmap;
+    final ReclaimableFolios reclaimable;
+
+    /** Whether a design's hooks change the PTEs. They then get the batches and the aging that Linux gives them. */
+    final boolean hasPteHooks;
 
     /** Set by each access to a frame, and cleared by reclaim. */
     final boolean[] referenced;
 
+    // The frames of lent tag storage that hold data, and those of the blocks that have users.
+    int storageWithData;
+    int storageWithTags;
+
     private final long[] counts = new long[VmEvent.values().length];
 
-    Parts(Config config, AllocationPolicy policy, KernelView view, Steps steps) {
+    Parts(Config config, AllocationPolicy policy, KernelView view, Steps steps, boolean hasPteHooks) {
         this.config = config;
         this.view = view;
         this.steps = steps;
-        frames = new FreeFrames(config, policy, view);
+        this.hasPteHooks = hasPteHooks;
+        frames = new FreeFrames(
+                config, view, policy.listsStorageAsCma(), (free, frame) -> policy.freed(free, Ids.pfn(frame)));
+        allocator = new FrameAllocator(policy, frames);
         slots = Buddy.of(0, config.slots(), view.geometry());
         bytes = new PageBytes(
                 config.allFrames(), config.slots(), view.geometry().thresholds());
         rmap = new ReverseMap(view);
+        reclaimable = new ReclaimableFolios(view);
         referenced = new boolean[config.allFrames()];
     }
 
@@ -41,7 +55,19 @@ final class Parts implements FreeListener {
     }
 
     @Override
+    public void folioAllocated(@PfnNo int head) {
+        reclaimable.addNew(head);
+        storageWithData += Math.max(0, head + (1 << view.order(head)) - Math.max(head, config.frames()));
+    }
+
+    @Override
+    public void largeFolioUnmapped(@PfnNo int head) {
+        reclaimable.add(head);
+    }
+
+    @Override
     public void frameFreed(@PfnNo int frame) {
+        storageWithData -= frames.isStorage(frame) ? 1 : 0;
         bytes.zeroFrame(frame);
         frames.put(frame);
     }
@@ -54,11 +80,13 @@ final class Parts implements FreeListener {
 
     @Override
     public void blockReserved(@PfnNo int block) {
+        storageWithTags += config.blockFrames();
         frames.withhold(block, config.blockFrames());
     }
 
     @Override
     public void blockReleased(@PfnNo int block) {
+        storageWithTags -= config.blockFrames();
         frames.release(block, config.blockFrames());
     }
 }

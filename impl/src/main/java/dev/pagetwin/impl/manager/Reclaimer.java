@@ -10,6 +10,8 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.VpnNo;
+import java.util.Arrays;
+import java.util.List;
 import java.util.function.IntSupplier;
 
 /** Frees frames: by the clock algorithm under pressure, and for {@code MADV_PAGEOUT}. */
@@ -37,18 +39,20 @@ final class Reclaimer {
         parts.count(VmEvent.ALLOCATION_STALL, 1);
         int frames = parts.referenced.length;
         // A whole turn that changes nothing shows that nothing is left to reclaim.
-        for (int unchanged = 0; unchanged < frames; unchanged++) {
-            @PfnNo int frame = Ids.pfn(hand);
-            hand = hand + 1 == frames ? 0 : hand + 1;
-            if (view.isFree(frame) || view.head(frame) != frame || view.pincount(frame) > 0) {
-                continue;
+        int passed = 0;
+        while (passed < frames) {
+            int from = (hand + passed) % frames;
+            @PfnNo int frame = parts.reclaimable.next(from, hasFreeSlot());
+            passed += Math.floorMod(frame - from, frames) + 1;
+            if (frame == Ids.NO_PFN || passed > frames) {
+                break;
             }
             // Without a slot, the few pages that can still go get no second chance.
-            if (hasFreeSlot() && testAndClearReferenced(frame)) {
-                unchanged = -1;
-            } else if (shrink(frame, keep)) {
-                unchanged = -1;
-                int taken = take.getAsInt();
+            boolean isSpared = hasFreeSlot() && testAndClearReferenced(frame);
+            if (isSpared || shrink(frame, keep)) {
+                hand = (isSpared && !parts.hasPteHooks ? spareNeighboursOf(frame) : frame + 1) % frames;
+                passed = 0;
+                int taken = isSpared ? Ids.NO_PFN : take.getAsInt();
                 if (taken != Ids.NO_PFN) {
                     return Ids.pfn(taken);
                 }
@@ -57,13 +61,42 @@ final class Reclaimer {
         return Ids.NO_PFN;
     }
 
+    /** Spares all the referenced pages right after a folio at once. Returns the first folio that is not among them. */
+    private int spareNeighboursOf(@PfnNo int head) {
+        boolean[] referenced = parts.referenced;
+        int first = head + (1 << view.order(head));
+        int end = first;
+        while (end < referenced.length && referenced[end]) {
+            end++;
+        }
+        if (end < referenced.length) {
+            end = view.head(Ids.pfn(end));
+        }
+        Arrays.fill(referenced, first, end, false);
+        return end;
+    }
+
     private boolean testAndClearReferenced(@PfnNo int head) {
         boolean wasReferenced = false;
         for (int frame = head; frame < head + (1 << view.order(head)); frame++) {
             wasReferenced |= parts.referenced[frame];
             parts.referenced[frame] = false;
         }
+        if (wasReferenced && parts.hasPteHooks) {
+            age(head);
+        }
         return wasReferenced;
+    }
+
+    /** {@code folio_referenced}. For a folio whose PTEs are scattered, the step would search the whole process. */
+    private void age(@PfnNo int head) {
+        List<Mapping> mappings = parts.rmap.mappingsOf(head);
+        if (mappings.size() == 1 << view.order(head)) {
+            Mapping first = mappings.getFirst();
+            if (mapsWholeFolio(first.mm(), first.va(), parts.config.pages() - 1)) {
+                must(steps.ageByReclaim(first.mm(), first.va()));
+            }
+        }
     }
 
     /** Swaps the folio out, or splits it if only a part can go. Returns whether that may have freed a frame. */
@@ -72,7 +105,7 @@ final class Reclaimer {
         if (view.order(head) == 0) {
             return !isKept && swapOut(head);
         }
-        if (isPartlyMapped(head)) {
+        if (parts.reclaimable.isPartlyMapped(head)) {
             return migrator.split(head);
         }
         if (!isKept && swapOut(head)) {
@@ -80,15 +113,6 @@ final class Reclaimer {
         }
         // Single pages may still find slots.
         return hasFreeSlot() && migrator.split(head);
-    }
-
-    private boolean isPartlyMapped(@PfnNo int head) {
-        for (int i = 0; i < 1 << view.order(head); i++) {
-            if (view.mapcount(Ids.pfn(head + i)) == 0) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** Swaps out what it can of a range. A large folio goes whole if all of it lies there, and is split otherwise. */
@@ -102,7 +126,12 @@ final class Reclaimer {
             long pte = view.rawPte(mm, va);
             @PfnNo int frame = PteCodec.pfn(pte);
             if (PteCodec.isPresent(pte) && view.pincount(frame) == 0) {
-                boolean hasLeft = mapsWholeFolio(mm, va, last) && swapOut(frame);
+                boolean isWhole = mapsWholeFolio(mm, va, last);
+                if (isWhole && parts.hasPteHooks) {
+                    // As in madvise_cold_or_pageout_pte_range. The step is rejected unless the PTEs are one batch.
+                    steps.ageByAdvice(mm, va);
+                }
+                boolean hasLeft = isWhole && swapOut(frame);
                 if (!hasLeft && view.order(frame) > 0 && hasFreeSlot() && migrator.split(view.head(frame))) {
                     swapOut(frame);
                 }
@@ -132,7 +161,19 @@ final class Reclaimer {
 
     /** Frees the folio, unless swap has no room for it or the design cannot save its tags. */
     private boolean swapOut(@PfnNo int head) {
-        if (!isSwapOn() || !isolate(head)) {
+        if (!isSwapOn() || (view.folioSlot(head) == Ids.NO_SLOT && !hasFreeSlot())) {
+            return false;
+        }
+        boolean isShmem = view.offsetOfPage(head) >= 0;
+        boolean hasLeft = (isShmem ? moveToSwapCache(head) : isolateAndUnmap(head)) && writeAndDrop(head);
+        if (!hasLeft) {
+            parts.reclaimable.add(head);
+        }
+        return hasLeft;
+    }
+
+    private boolean isolateAndUnmap(@PfnNo int head) {
+        if (!isolate(head)) {
             return false;
         }
         for (Mapping mapping : parts.rmap.mappingsOf(head)) {
@@ -141,6 +182,24 @@ final class Reclaimer {
                 return false;
             }
         }
+        return true;
+    }
+
+    /** {@code shmem_writepage}. The page is then isolated and unmapped, as an anonymous one would be. */
+    private boolean moveToSwapCache(@PfnNo int frame) {
+        must(steps.shmemIsolate(frame));
+        for (Mapping mapping : parts.rmap.mappingsOf(frame)) {
+            must(steps.shmemUnmap(mapping.mm(), mapping.va()));
+        }
+        int slot = parts.slots.take(/* order= */ 0);
+        boolean hasMoved = Steps.succeeds(steps.shmemWritepage(frame, Ids.slot(slot)));
+        if (!hasMoved) {
+            parts.slots.free(slot);
+        }
+        return hasMoved;
+    }
+
+    private boolean writeAndDrop(@PfnNo int head) {
         int pages = 1 << view.order(head);
         if (view.dirty(head)) {
             if (!Steps.succeeds(steps.writeback(head))) {

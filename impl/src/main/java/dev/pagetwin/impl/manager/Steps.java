@@ -5,6 +5,7 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.bulk.TagPattern;
 import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.SlotNo;
@@ -52,6 +53,10 @@ public class Steps {
         return k.bulk().mremap(mm, va, len, newLen, to);
     }
 
+    protected long adviseFork(int mm, @VpnNo int va, int len, ForkAdvice advice) {
+        return k.madviseFork.madviseFork(mm, va, len, advice);
+    }
+
     protected long dontNeed(int mm, @VpnNo int va, int len) {
         return k.madvise.madvise(mm, va, len, Advice.DONTNEED);
     }
@@ -68,8 +73,76 @@ public class Steps {
         return k.bulk().exit(mm);
     }
 
-    protected long fault(int mm, @VpnNo int va, boolean write, @PfnNo int frame) {
-        return k.fault.fault(mm, va, write, frame);
+    protected long beginMunmap(int mm, @VpnNo int va, int len) {
+        return k.munmap.munmap(mm, va, len);
+    }
+
+    protected long beginExit(int mm) {
+        return k.exit.exit(mm);
+    }
+
+    protected long zapBatch(int mm) {
+        return k.batch.zap(mm);
+    }
+
+    protected long beginMprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
+        return k.mprotect.mprotect(mm, va, len, prot, mte);
+    }
+
+    protected long protectBatch(int mm) {
+        return k.batch.protect(mm);
+    }
+
+    protected long protectPte(int mm) {
+        return k.mprotect.changePte(mm);
+    }
+
+    protected long clearTags(int mm) {
+        return k.mprotect.clearTags(mm);
+    }
+
+    protected long beginMremap(int mm, @VpnNo int va, int len, int newLen, @VpnNo int to) {
+        return k.mremap.mremap(mm, va, len, newLen, to);
+    }
+
+    protected long clearForMove(int mm) {
+        return k.mremap.clear(mm);
+    }
+
+    protected long moveBatch(int mm) {
+        return k.batch.move(mm);
+    }
+
+    protected long movePte(int mm) {
+        return k.mremap.movePte(mm, /* tableFails= */ false);
+    }
+
+    protected long beginFork(int mm, int child) {
+        return k.fork.fork(mm, child);
+    }
+
+    protected long forkBatch(int mm) {
+        return k.batch.fork(mm);
+    }
+
+    protected long forkPte(int mm) {
+        return k.fork.copyPte(mm, /* dupFails= */ false);
+    }
+
+    protected long forkCopy(int mm, @PfnNo int frame) {
+        return k.forkCopy.forkCopy(mm, frame);
+    }
+
+    protected long zeroPageFault(int mm, @VpnNo int va) {
+        return k.zeroPage.fault(mm, va);
+    }
+
+    protected long zeroPageCow(int mm, @VpnNo int va, @PfnNo int frame) {
+        return k.zeroPage.cow(mm, va, frame);
+    }
+
+    protected long writeFault(int mm, @VpnNo int va, @PfnNo int frame) {
+        return k.fault.fault(mm, va, /* write= */ true, frame);
     }
 
     protected long largeFault(int mm, @VpnNo int va, int order, @PfnNo int head) {
@@ -111,6 +184,14 @@ public class Steps {
 
     protected long unpin(int mm, @VpnNo int va) {
         return k.unpin.unpin(mm, va);
+    }
+
+    protected long ageByReclaim(int mm, @VpnNo int va) {
+        return k.age.reference(mm, va);
+    }
+
+    protected long ageByAdvice(int mm, @VpnNo int va) {
+        return k.age.cold(mm, va, /* races= */ false);
     }
 
     protected long addToSwap(@PfnNo int head, @SlotNo int slot) {
@@ -175,6 +256,46 @@ public class Steps {
 
     protected long swapoffInterrupt() {
         return k.swapoff.interrupt(/* device= */ 0);
+    }
+
+    protected long shmemMmap(int mm, @VpnNo int va, int len, int offset, Prot prot, boolean mte) {
+        return k.shmem.mmap(mm, va, len, offset, prot, mte);
+    }
+
+    protected long shmemAdd(int offset, @PfnNo int frame) {
+        return k.shmem.add(offset, frame);
+    }
+
+    protected long shmemFault(int mm, @VpnNo int va, boolean write) {
+        return k.shmem.fault(mm, va, write);
+    }
+
+    protected long shmemIsolate(@PfnNo int frame) {
+        return k.pageout.isolate(frame);
+    }
+
+    protected long shmemUnmap(int mm, @VpnNo int va) {
+        return k.pageout.unmap(mm, va);
+    }
+
+    protected long shmemWritepage(@PfnNo int frame, @SlotNo int slot) {
+        return k.pageout.writepage(frame, slot, FailNth.NEVER);
+    }
+
+    protected long shmemLookup(int mm, @VpnNo int va) {
+        return k.shmem.lookup(mm, va);
+    }
+
+    protected long shmemSwapIn(int mm) {
+        return k.shmem.swapIn(mm);
+    }
+
+    protected long shmemUnuse(int offset) {
+        return k.shmem.unuse(offset);
+    }
+
+    protected long punch(int offset) {
+        return k.punch.punch(offset);
     }
 
     protected long migrateIsolate(@PfnNo int head) {

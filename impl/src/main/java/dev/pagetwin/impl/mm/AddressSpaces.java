@@ -5,10 +5,14 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.SparseIntArray;
+import dev.pagetwin.impl.Threshold;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Objects;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 
 /**
  * The VMAs, page tables and pins of all address spaces ({@code mm_struct}).
@@ -38,7 +42,13 @@ public final class AddressSpaces {
     /** The shmem offset of each virtual page. Has length 0 if there is no file. */
     private final SparseIntArray offsets;
 
-    private final int[] mtePages;
+    /** For each address space, the blocks of {@link #vmas} that may have a VMA. Fork and exit skip the others. */
+    private final BitSet[] usedBlocks;
+
+    private final int blockShift;
+
+    /** The pages of all {@code VM_MTE} VMAs. */
+    private int mtePages;
 
     /** log2 of the pages per PMD; 0 if there are no PMD mappings. */
     private final int pmdOrder;
@@ -55,7 +65,8 @@ public final class AddressSpaces {
         vmas = new byte[mmCount * pagesPerMm];
         int filePages = geometry.offsets();
         offsets = new SparseIntArray(filePages == 0 ? 0 : mmCount * pagesPerMm, NO_OFFSET, geometry.thresholds());
-        mtePages = new int[mmCount];
+        usedBlocks = Stream.generate(() -> new BitSet(0)).limit(mmCount).toArray(BitSet[]::new);
+        blockShift = geometry.thresholds().log2Of(Threshold.PTE_BLOCK);
         pmdOrder = geometry.order();
         pmdBitmap = new PmdBitmap(geometry, tables);
         pins = new PinTable(mmCount, pagesPerMm, geometry.thresholds());
@@ -88,11 +99,8 @@ public final class AddressSpaces {
     public void remove(int mm) {
         alive[mm] = 0;
         tables.remove(mm);
-        Arrays.fill(vmas, mm * pagesPerMm, (mm + 1) * pagesPerMm, VmaFlags.NONE);
-        mtePages[mm] = 0;
-        if (hasFile()) {
-            offsets.clear(mm * pagesPerMm, pagesPerMm);
-        }
+        removeVmas(mm, 0, pagesPerMm);
+        usedBlocks[mm].clear();
         pins.removeAll(mm);
         pmdBitmap.clear(mm);
     }
@@ -104,12 +112,28 @@ public final class AddressSpaces {
     }
 
     public boolean anyTagged() {
-        for (int mm = 0; mm < mmCount; mm++) {
-            if (alive(mm) && mtePages[mm] > 0) {
-                return true;
+        return mtePages > 0;
+    }
+
+    /** The first page with a VMA from {@code from} to before {@code end}, or else {@code end}. */
+    public int firstMapped(int mm, int from, int end) {
+        int va = from;
+        while (va < end && !VmaFlags.mapped(vmas[mm * pagesPerMm + va])) {
+            int block = usedBlocks[mm].nextSetBit(va >> blockShift);
+            if (block < 0) {
+                return end;
+            } else if (block > va >> blockShift) {
+                va = block << blockShift;
+            } else {
+                va += vmaRunLength(mm, Ids.vpn(va), Math.min(end, (block + 1) << blockShift) - va);
             }
         }
-        return false;
+        return Math.min(va, end);
+    }
+
+    /** The first page of a shared VMA from {@code from} to before {@code end}, or else {@code end}. */
+    public int firstShared(int mm, int from, int end) {
+        return offsets.nextNonDefault(mm * pagesPerMm + from, mm * pagesPerMm + end) - mm * pagesPerMm;
     }
 
     /** @throws IndexOutOfBoundsException if {@code va} is outside the address space */
@@ -139,7 +163,13 @@ public final class AddressSpaces {
     public void setVmas(int mm, @VpnNo int va, int count, byte flags) {
         int index = mm * pagesPerMm + va;
         if (VmaFlags.mte(vmas[index]) != VmaFlags.mte(flags)) {
-            mtePages[mm] += VmaFlags.mte(flags) ? count : -count;
+            mtePages += VmaFlags.mte(flags) ? count : -count;
+        }
+        if (!VmaFlags.mapped(flags)) {
+            int firstWholeBlock = Math.ceilDiv(va, 1 << blockShift);
+            usedBlocks[mm].clear(firstWholeBlock, Math.max(firstWholeBlock, (va + count) >> blockShift));
+        } else if (!VmaFlags.mapped(vmas[index])) {
+            usedBlocks[mm].set(va >> blockShift, ((va + count - 1) >> blockShift) + 1);
         }
         Arrays.fill(vmas, index, index + count, flags);
         if (hasFile() && !VmaFlags.shared(flags)) {
@@ -151,8 +181,9 @@ public final class AddressSpaces {
     public void setVma(int mm, @VpnNo int va, byte flags) {
         int index = mm * pagesPerMm + va;
         if (VmaFlags.mte(vmas[index]) != VmaFlags.mte(flags)) {
-            mtePages[mm] += VmaFlags.mte(flags) ? 1 : -1;
+            mtePages += VmaFlags.mte(flags) ? 1 : -1;
         }
+        usedBlocks[mm].set(va >> blockShift);
         vmas[index] = flags;
         if (hasFile() && !VmaFlags.shared(flags)) {
             offsets.set(index, NO_OFFSET);
@@ -160,20 +191,12 @@ public final class AddressSpaces {
     }
 
     public void removeVmas(int mm, int first, int count) {
-        int index = mm * pagesPerMm + first;
-        int done = 0;
-        while (done < count) {
-            int runLength = vmaRunLength(mm, Ids.vpn(first + done), count - done);
-            if (VmaFlags.mte(vmas[index + done])) {
-                mtePages[mm] -= runLength;
-            }
-            done += runLength;
-        }
-        if (count > 0) {
-            Arrays.fill(vmas, index, index + count, VmaFlags.NONE);
-        }
-        if (hasFile() && count > 0) {
-            offsets.clear(index, count);
+        int end = first + count;
+        int va = firstMapped(mm, first, end);
+        while (va < end) {
+            int runLength = vmaRunLength(mm, Ids.vpn(va), end - va);
+            setVmas(mm, Ids.vpn(va), runLength, VmaFlags.NONE);
+            va = firstMapped(mm, va + runLength, end);
         }
     }
 
@@ -188,23 +211,17 @@ public final class AddressSpaces {
 
     /** Copies the VMAs for fork, skipping {@code VM_DONTCOPY} and clearing {@code VM_LOCKED}. */
     public void copyVmas(int mm, int child) {
-        System.arraycopy(vmas, mm * pagesPerMm, vmas, child * pagesPerMm, pagesPerMm);
-        mtePages[child] = mtePages[mm];
-        if (hasFile()) {
-            offsets.copy(mm * pagesPerMm, child * pagesPerMm, pagesPerMm);
-        }
-        int va = 0;
+        int va = firstMapped(mm, 0, pagesPerMm);
         while (va < pagesPerMm) {
-            int runLength = vmaRunLength(child, Ids.vpn(va), pagesPerMm - va);
-            byte flags = vma(child, Ids.vpn(va));
-            if (VmaFlags.dontCopy(flags)) {
-                removeVmas(child, va, runLength);
-            } else if (VmaFlags.locked(flags)) {
-                int index = child * pagesPerMm + va;
-                byte unlocked = VmaFlags.locked(flags, /* value= */ false);
-                Arrays.fill(vmas, index, index + runLength, unlocked);
+            int runLength = vmaRunLength(mm, Ids.vpn(va), pagesPerMm - va);
+            byte flags = vma(mm, Ids.vpn(va));
+            if (!VmaFlags.dontCopy(flags)) {
+                setVmas(child, Ids.vpn(va), runLength, VmaFlags.locked(flags, /* value= */ false));
+                if (VmaFlags.shared(flags)) {
+                    offsets.copy(mm * pagesPerMm + va, child * pagesPerMm + va, runLength);
+                }
             }
-            va += runLength;
+            va = firstMapped(mm, va + runLength, pagesPerMm);
         }
     }
 
@@ -356,10 +373,6 @@ public final class AddressSpaces {
         return firstOfKinds(mm, first, last, PteCounts.SWAP_MASK);
     }
 
-    public @VpnNo int firstMigrating(int mm, int first, int last) {
-        return firstOfKinds(mm, first, last, PteCounts.MIGRATION_MASK);
-    }
-
     /** The first mapped PTE (even of the zero page) or migration entry in the range, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstWithPage(int mm, int first, int last) {
         return firstOfKinds(mm, first, last, PteCounts.MAPPED_MASK | PteCounts.MIGRATION_MASK);
@@ -373,13 +386,22 @@ public final class AddressSpaces {
     }
 
     public boolean anyMigration(@PfnNo int pfn) {
-        int last = ptes.length - 1;
-        int index = tables.firstOfKinds(0, last, PteCounts.MIGRATION_MASK);
-        while (index <= last) {
-            if (PteCodec.migrationPfn(ptes[index]) == pfn) {
+        return anyMigrationAt(index -> PteCodec.migrationPfn(ptes[index]) == pfn);
+    }
+
+    /** Whether a {@code VM_MTE} VMA has a migration entry for one of these frames. */
+    public boolean anyTaggedMigration(@PfnNo int first, int count) {
+        return anyMigrationAt(index -> {
+            int pfn = PteCodec.migrationPfn(ptes[index]);
+            return pfn >= first && pfn < first + count && VmaFlags.mte(vmas[index]);
+        });
+    }
+
+    private boolean anyMigrationAt(IntPredicate isWanted) {
+        for (int index = tables.nextMigration(0); index >= 0; index = tables.nextMigration(index + 1)) {
+            if (isWanted.test(index)) {
                 return true;
             }
-            index = tables.firstOfKinds(index + 1, last, PteCounts.MIGRATION_MASK);
         }
         return false;
     }
@@ -404,15 +426,16 @@ public final class AddressSpaces {
         pmdBitmap.load(in);
         // A snapshot has no counters, so compute them again.
         tables.rebuildAfterLoad();
-        for (int mm = 0; mm < mmCount; mm++) {
-            mtePages[mm] = countMtePages(mm);
+        mtePages = countMtePages();
+        for (BitSet blocks : usedBlocks) {
+            blocks.set(0, Math.ceilDiv(pagesPerMm, 1 << blockShift));
         }
     }
 
-    private int countMtePages(int mm) {
+    private int countMtePages() {
         int taggedPages = 0;
-        for (int va = 0; va < pagesPerMm; va++) {
-            taggedPages += VmaFlags.mte(vmas[mm * pagesPerMm + va]) ? 1 : 0;
+        for (byte flags : vmas) {
+            taggedPages += VmaFlags.mte(flags) ? 1 : 0;
         }
         return taggedPages;
     }
@@ -420,9 +443,14 @@ public final class AddressSpaces {
     // ---- self-check
 
     public String miscounted() {
+        if (mtePages != countMtePages()) {
+            return "VMAs: count " + mtePages + " VM_MTE pages, have " + countMtePages();
+        }
         for (int mm = 0; mm < mmCount; mm++) {
-            if (mtePages[mm] != countMtePages(mm)) {
-                return "mm " + mm + ": counts " + mtePages[mm] + " VM_MTE pages, has " + countMtePages(mm);
+            for (int va = 0; va < pagesPerMm; va++) {
+                if (vmas[mm * pagesPerMm + va] != VmaFlags.NONE && !usedBlocks[mm].get(va >> blockShift)) {
+                    return "mm " + mm + ": va " + va + " has a VMA in a block that counts as unused";
+                }
             }
         }
         String wrongPmdCount = pmdBitmap.miscounted();

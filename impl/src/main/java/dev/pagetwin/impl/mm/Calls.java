@@ -65,8 +65,8 @@ public final class Calls {
 
     final int[] size;
 
-    /** Usually 0, which lets {@link #beingForked} skip its search. */
-    private int forksInProgress;
+    /** How many address spaces are in each kind of call. That spares most searches. */
+    private final int[] countOfKind = new int[CALL_KINDS.length];
 
     public Calls(Geometry geometry) {
         int mmCount = geometry.mms();
@@ -82,6 +82,7 @@ public final class Calls {
         to = new @VpnNo int[mmCount];
         lenOrTries = new int[mmCount];
         size = new int[mmCount];
+        countOfKind[CallKind.NONE.ordinal()] = mmCount;
     }
 
     // ---- all kinds of call
@@ -114,12 +115,8 @@ public final class Calls {
     }
 
     private void begin(int mm, CallKind callKind, @VpnNo int at) {
-        if (is(mm, CallKind.FORKING)) {
-            forksInProgress--;
-        }
-        if (callKind == CallKind.FORKING) {
-            forksInProgress++;
-        }
+        countOfKind[kind[mm]]--;
+        countOfKind[callKind.ordinal()]++;
         kind[mm] = (byte) callKind.ordinal();
         va[mm] = at;
         lastOrNext[mm] = UNUSED_VPN;
@@ -344,19 +341,14 @@ public final class Calls {
     }
 
     public boolean anyReserving() {
-        for (int mm = 0; mm < kind.length; mm++) {
-            if (is(mm, CallKind.RESERVING)) {
-                return true;
-            }
-        }
-        return false;
+        return countOfKind[CallKind.RESERVING.ordinal()] > 0;
     }
 
     // ---- locks held by calls in progress
 
     /** Whether the address space is a child that fork has not finished. */
     public boolean beingForked(int mm) {
-        for (int parent = 0; forksInProgress > 0 && parent < kind.length; parent++) {
+        for (int parent = 0; countOfKind[CallKind.FORKING.ordinal()] > 0 && parent < kind.length; parent++) {
             if (is(parent, CallKind.FORKING) && child[parent] == mm) {
                 return true;
             }
@@ -415,7 +407,7 @@ public final class Calls {
     public void load(Snapshot.Reader in) {
         for (int mm = 0; mm < kind.length; mm++) {
             CallKind saved = CALL_KINDS[in.getByte()];
-            // If the kind changes, begin() updates the count of forks and zeroes the fields. Otherwise neither is
+            // If the kind changes, begin() updates the counts and zeroes the fields. Otherwise neither is
             // needed: the fields of NONE are 0 already, and the fields of other kinds are overwritten below.
             if (!is(mm, saved)) {
                 begin(mm, saved, UNUSED_VPN);

@@ -33,6 +33,13 @@ public final class PinTable {
         return Ids.pfn(pages.get(index(mm, va)));
     }
 
+    /** The process's first address with a pin, or {@link Ids#NO_VPN}. */
+    public @VpnNo int next(int mm, int from) {
+        int end = (mm + 1) * pagesPerMm;
+        int index = pages.nextNonDefault(mm * pagesPerMm + from, end);
+        return index == end ? Ids.NO_VPN : Ids.vpn(index - mm * pagesPerMm);
+    }
+
     public boolean isEmpty() {
         return pages.isAllDefault() && flags.isAllDefault();
     }

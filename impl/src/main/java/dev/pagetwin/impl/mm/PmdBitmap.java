@@ -58,8 +58,8 @@ final class PmdBitmap {
     void clear(int mm) {
         if (pmdCount != 0) {
             pmdCount -= countSetBits(mm * bytesPerMm, (mm + 1) * bytesPerMm);
+            Arrays.fill(bitmap, mm * bytesPerMm, (mm + 1) * bytesPerMm, (byte) 0);
         }
-        Arrays.fill(bitmap, mm * bytesPerMm, (mm + 1) * bytesPerMm, (byte) 0);
     }
 
     private int bitmapIndex(int mm, int range) {

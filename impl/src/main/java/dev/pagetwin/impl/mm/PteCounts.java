@@ -39,6 +39,11 @@ final class PteCounts {
     private final short[] blocks;
     private final int[] groups;
 
+    // Migration entries are few and short-lived. All of them lie within these bounds.
+    private int migrationEntries;
+    private int lowestMigration = Integer.MAX_VALUE;
+    private int highestMigration = -1;
+
     private @MonotonicNonNull PteCounts recounted;
 
     PteCounts(int pteCount, Thresholds thresholds) {
@@ -67,9 +72,35 @@ final class PteCounts {
         int newKind = kind(newPte);
         if (oldKind != newKind) {
             changeKind(at, oldKind, newKind, /* count= */ 1);
+            if (newKind == MIGRATION) {
+                addMigrationEntry(at);
+            } else if (oldKind == MIGRATION && --migrationEntries == 0) {
+                forgetMigrationEntries();
+            }
         }
     }
 
+    private void addMigrationEntry(int at) {
+        migrationEntries++;
+        lowestMigration = Math.min(lowestMigration, at);
+        highestMigration = Math.max(highestMigration, at);
+    }
+
+    private void forgetMigrationEntries() {
+        migrationEntries = 0;
+        lowestMigration = Integer.MAX_VALUE;
+        highestMigration = -1;
+    }
+
+    int lowestMigration() {
+        return lowestMigration;
+    }
+
+    int highestMigration() {
+        return highestMigration;
+    }
+
+    /** Not for migration entries, unless the caller keeps their bounds. */
     void changeKind(int at, int oldKind, int newKind, int count) {
         int block = firstCounterOfBlock(at);
         int group = firstCounterOfGroup(at);
@@ -94,6 +125,7 @@ final class PteCounts {
     void recount(long[] ptes) {
         Arrays.fill(blocks, (short) 0);
         Arrays.fill(groups, 0);
+        forgetMigrationEntries();
         for (int blockStart = 0; blockStart < ptes.length; blockStart += 1 << blockShift) {
             int mapped = 0;
             int swapped = 0;
@@ -103,7 +135,10 @@ final class PteCounts {
                 int kind = kind(ptes[at]);
                 mapped += kind == MAPPED ? 1 : 0;
                 swapped += kind == SWAP ? 1 : 0;
-                migrating += kind == MIGRATION ? 1 : 0;
+                if (kind == MIGRATION) {
+                    migrating++;
+                    addMigrationEntry(at);
+                }
             }
             changeKind(blockStart, EMPTY, MAPPED, mapped);
             changeKind(blockStart, EMPTY, SWAP, swapped);
@@ -143,6 +178,11 @@ final class PteCounts {
         PteCounts actual = recounted == null ? new PteCounts(ptes.length, thresholds) : recounted;
         recounted = actual;
         actual.recount(ptes);
+        if (migrationEntries != actual.migrationEntries
+                || lowestMigration > actual.lowestMigration
+                || highestMigration < actual.highestMigration) {
+            return "page tables: the count or the bounds of migration entries are wrong";
+        }
         for (int i = 0; i < blocks.length; i++) {
             int kind = i % (1 << KIND_BITS);
             if (kind != EMPTY && blocks[i] != actual.blocks[i]) {

@@ -261,6 +261,13 @@ public abstract class RawPageTables {
         return last + 1;
     }
 
+    /** The index of the first migration entry from {@code from} on, or -1. */
+    final int nextMigration(int from) {
+        int last = counts.highestMigration();
+        int index = firstOfKinds(Math.max(from, counts.lowestMigration()), last, PteCounts.MIGRATION_MASK);
+        return index <= last ? index : -1;
+    }
+
     /**
      * Updates {@link #counts} after a caller has changed {@code count} PTEs directly in {@link #words}, for speed. The
      * caller must also call {@link #inheritPfnBounds} for newly mapped PFNs.

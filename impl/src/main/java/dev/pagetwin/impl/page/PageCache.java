@@ -26,9 +26,13 @@ public final class PageCache {
     /** For each frame: its offset, or {@link #NO_OFFSET}. Has length 0 if there is no file. */
     private final SparseIntArray index;
 
+    /** For each slot: the offset that has its swap entry, or {@link #NO_OFFSET}. */
+    private final SparseIntArray offsetOfSlot;
+
     public PageCache(Geometry geometry) {
         entries = new int[geometry.offsets()];
         index = new SparseIntArray(entries.length == 0 ? 0 : geometry.frames(), NO_OFFSET, geometry.thresholds());
+        offsetOfSlot = new SparseIntArray(geometry.slots(), NO_OFFSET, geometry.thresholds());
         Arrays.fill(entries, HOLE);
     }
 
@@ -49,12 +53,12 @@ public final class PageCache {
     }
 
     public boolean holdsSlot(@SlotNo int slot) {
-        for (int offset = 0; offset < entries.length; offset++) {
-            if (slot(offset) == slot) {
-                return true;
-            }
-        }
-        return false;
+        return offsetOfSlot(slot) != NO_OFFSET;
+    }
+
+    /** Returns -1 if the file has no swap entry for the slot. */
+    public int offsetOfSlot(@SlotNo int slot) {
+        return offsetOfSlot.get(slot);
     }
 
     /** Returns -1 if the page is not in the file. */
@@ -67,14 +71,14 @@ public final class PageCache {
     }
 
     public void insert(int offset, @PfnNo int pfn) {
-        entries[offset] = pfn << 1;
+        setEntry(offset, pfn << 1);
         index.set(pfn, offset);
     }
 
     /** Replaces the page with a swap entry, if it is in the page cache. */
     public void replaceBySlot(@PfnNo int pfn, @SlotNo int slot) {
         if (holds(pfn)) {
-            entries[index.get(pfn)] = slot << 1 | 1;
+            setEntry(index.get(pfn), slot << 1 | 1);
             index.set(pfn, NO_OFFSET);
         }
     }
@@ -90,7 +94,17 @@ public final class PageCache {
         if (pfn != Ids.NO_PFN) {
             index.set(pfn, NO_OFFSET);
         }
-        entries[offset] = HOLE;
+        setEntry(offset, HOLE);
+    }
+
+    private void setEntry(int offset, int entry) {
+        if (isSwapEntry(offset)) {
+            offsetOfSlot.set(slot(offset), NO_OFFSET);
+        }
+        entries[offset] = entry;
+        if (isSwapEntry(offset)) {
+            offsetOfSlot.set(slot(offset), offset);
+        }
     }
 
     // ---- representation invariant
@@ -126,5 +140,9 @@ public final class PageCache {
     public void load(Snapshot.Reader in) {
         in.get(entries);
         index.load(in);
+        offsetOfSlot.clear(0, offsetOfSlot.length());
+        for (int offset = 0; offset < entries.length; offset++) {
+            setEntry(offset, entries[offset]);
+        }
     }
 }

@@ -7,15 +7,21 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.impl.Tuning.Claim;
+import dev.pagetwin.impl.arch.TagStorageEnv;
+import dev.pagetwin.impl.arch.TagStorageHooks;
+import dev.pagetwin.impl.arch.mte.MteScrubbing;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.manager.AllocationPolicy.BadPolicy;
 import dev.pagetwin.impl.manager.FreeFrames.Area;
 import dev.pagetwin.impl.manager.Manager.StorageUse;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.ExtendedMemory.MapFlag;
 import dev.pagetwin.spec.memory.Memory;
 import dev.pagetwin.spec.memory.Memory.Reason;
 import dev.pagetwin.spec.memory.Memory.Refused;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** What the manager does beyond {@link Memory}, whose contract {@code checker/jqwik} tests. */
@@ -212,11 +218,90 @@ class ManagerTest {
         manager.pin(0, 0, /* longTerm= */ false);
         manager.mprotect(0, 0, 1, RW, /* tagged= */ true);
 
-        assertRefused(Reason.NO_MEMORY, () -> manager.load(0, pointer(0, 0, 0)));
-        assertRefused(Reason.INVALID, () -> manager.fork(0, 1));
-        manager.unpin(0, 0);
+        assertThatThrownBy(() -> manager.load(0, pointer(0, 0, 0)))
+                .hasMessageStartingWith("NO_MEMORY")
+                .hasMessageContaining("process 0 has pinned page 0");
         manager.fork(0, 1);
         assertThat(manager.load(1, pointer(0, 0, 0))).isEqualTo((byte) 1);
+        manager.unpin(0, 0);
+        assertThat(manager.load(0, pointer(0, 0, 0))).isEqualTo((byte) 1);
+    }
+
+    @Test
+    void aLongTermPinThatAnotherKeepsInTagStorageNamesThatOne() {
+        Manager manager = new Manager(LENDING.withLargeFolios(2, 4));
+        fill(manager, 0, 4, /* tagged= */ false);
+        manager.pin(0, 2, /* longTerm= */ false);
+
+        assertThatThrownBy(() -> manager.pin(0, 1, /* longTerm= */ true))
+                .hasMessage("NO_MEMORY: page 1 cannot leave CMA or tag storage,"
+                        + " since process 0 has pinned page 2, in the same folio");
+    }
+
+    @Test
+    void aReadOfAnUntouchedPageTakesNoFrame() {
+        Manager manager = new Manager(Config.ofFrames(2).withProcesses(2, 100).withSwap(0));
+        manager.mmap(0, 0, 100, RW, /* tagged= */ true);
+        byte[] bytes = new byte[100 * Memory.PAGE];
+        manager.loadRange(0, pointer(0, 0, 0), bytes);
+
+        assertThat(manager.inUse()).hasValue(0);
+        manager.store(0, pointer(7, 0, 0), (byte) 1);
+        assertThat(manager.inUse()).hasValue(1);
+        assertThat(manager.load(0, pointer(8, 0, 0))).isZero();
+    }
+
+    @Test
+    void aSharedMappingFitsInAFileThatHasOnlyGapsLeft() {
+        Manager manager = new Manager(Config.ofFrames(4).withProcesses(2, 32));
+        manager.mmap(0, 0, 8, RW, /* tagged= */ true, Set.of(MapFlag.SHARED));
+        for (int page = 0; page < 8; page += 2) {
+            manager.munmap(0, page, 1);
+        }
+        assertRefused(Reason.NO_MEMORY, () -> manager.mmap(0, 10, 5, RW, /* tagged= */ true, Set.of(MapFlag.SHARED)));
+        manager.mmap(0, 10, 4, RW, /* tagged= */ true, Set.of(MapFlag.SHARED));
+        manager.fork(0, 1);
+
+        manager.mremap(1, 10, 4, 20, 4);
+        manager.stg(1, pointer(23, 0, 9));
+
+        assertThat(manager.ldg(0, pointer(13, 0, 0))).isEqualTo(9);
+    }
+
+    @Test
+    void aDeviceGetsAnyRunOfFreeFrames() {
+        Manager manager = new Manager(Config.ofFrames(1024).withCma(100));
+
+        assertThat(manager.cmaAlloc(1)).isEqualTo(924);
+        assertThat(manager.cmaAlloc(60)).isEqualTo(925);
+        assertThat(manager.cmaAlloc(39)).isEqualTo(985);
+    }
+
+    @Test
+    void aDesignWhoseHooksTheMachineNeverCallsIsRefusedByName() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new Manager(Config.ofFrames(8), new TakesNoBlock()))
+                .withMessageContaining("TakesNoBlock has TagStorageHooks, which need a Config that lends");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new Manager(LENDING, new MteScrubbing()))
+                .withMessageContaining("MteScrubbing scrubs tags");
+    }
+
+    @Test
+    void aDesignThatLeavesTagsInAFreeBlockFails() {
+        assertThatThrownBy(() -> fill(new Manager(LENDING, new TakesNoBlock()), 0, 1, /* tagged= */ true))
+                .hasMessage("the design does not hold block p64, which has tags");
+    }
+
+    private static final class TakesNoBlock implements TagStorageHooks {
+        @Override
+        public void attach(TagStorageEnv env) {}
+
+        @Override
+        public void reserve(int head, int pages) {}
+
+        @Override
+        public void free(int head, int pages) {}
     }
 
     @Test
@@ -255,8 +340,12 @@ class ManagerTest {
         fill(manager, 0, 1, /* tagged= */ false);
         manager.pin(0, 0, /* longTerm= */ false);
 
-        assertThat(manager.cmaAlloc(4)).isEqualTo(4);
+        assertThat(manager.cmaAlloc(4)).isOne();
         assertRefused(Reason.NO_MEMORY, () -> manager.cmaAlloc(4));
+        manager.cmaRelease(1);
+        manager.munmap(0, 0, 1);
+        manager.unpin(0, 0);
+        assertThat(manager.cmaAlloc(8)).isZero();
     }
 
     @Test
@@ -304,13 +393,29 @@ class ManagerTest {
         assertBlamed((_, _, _) -> 1000, "returns 1000 for order 0, but has taken 0 frames");
         assertBlamed(
                 (free, _, _) -> free.take(Area.ORDINARY, 1),
-                "returns 0 for order 0, but has taken 2 frames from frame 0");
+                "returns 0 for order 0, but has taken 2 frames from frame 0 to 1");
         assertBlamed(
                 (free, order, _) -> free.take(Area.ORDINARY, order) + 1,
-                "returns 1 for order 0, but has taken 1 frames from frame 0");
+                "returns 1 for order 0, but has taken 1 frames from frame 0 to 0");
         assertBlamed(
                 (free, order, _) -> free.take(Area.STORAGE, order),
                 "gives a tagged page frame 64, which is tag storage and cannot have tags");
+    }
+
+    @Test
+    void aPolicyIsBlamedForAFolioThatIsMisalignedOrHasGaps() {
+        assertBlamedForFolio(List.of(5, 4, 3, 2), "returns 2 for order 2, which is no multiple of 4");
+        assertBlamedForFolio(List.of(9, 7, 5, 4), "returns 4 for order 2, but has taken 4 frames from frame 4 to 9");
+    }
+
+    private static void assertBlamedForFolio(List<Integer> frames, String message) {
+        Manager manager = new Manager(LENDING.withLargeFolios(2, 4), (free, _, _) -> {
+            frames.forEach(frame -> free.takeAt(frame, 0));
+            return frames.getLast();
+        });
+        assertThatThrownBy(() -> fill(manager, 0, 4, /* tagged= */ false))
+                .isInstanceOf(BadPolicy.class)
+                .hasMessage(message);
     }
 
     private static void assertBlamed(AllocationPolicy policy, String message) {

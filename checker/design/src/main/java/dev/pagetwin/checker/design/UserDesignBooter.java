@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.design.inspect.HookWiring;
 import dev.pagetwin.checker.design.inspect.Inspector;
 import dev.pagetwin.checker.design.inspect.TestStaticsCheck;
 import dev.pagetwin.checker.design.trace.HookRecorder;
@@ -12,6 +11,7 @@ import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
+import dev.pagetwin.impl.path.shared.HookWiring;
 import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.Bounds;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ record UserDesignBooter(
         // The inspector must know the services, so that it does not copy them as part of the design's state.
         List<Object> services = new ArrayList<>();
         DesignHooks calledHooks = recorder == null ? design : recorder.wrap(design, services::add);
-        Paths paths = HookWiring.paths(calledHooks, design.getClass(), services::add);
+        Paths paths = HookWiring.addTo(Paths.REFERENCE, calledHooks, design.getClass(), services::add);
         ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooksFor(bounds.profile());
         // Every page frame starts with non-zero tags, to expose a design that relies on zero tags in a new frame.
         Kernel kernel = Reference.bootWithStaleTags(bounds, archHooks, paths);

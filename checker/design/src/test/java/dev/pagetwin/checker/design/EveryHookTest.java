@@ -2,7 +2,6 @@ package dev.pagetwin.checker.design;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.design.inspect.HookWiring;
 import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
@@ -20,6 +19,8 @@ import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
+import dev.pagetwin.impl.path.shared.HookWiring;
+import dev.pagetwin.impl.path.shared.Paths;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -131,7 +132,7 @@ class EveryHookTest {
         Kernel kernel = Reference.bootWithStaleTags(
                 bounds,
                 hooks instanceof ArchHooks tags ? tags : Reference.hooksFor(bounds.profile()),
-                HookWiring.paths(hooks, type, service -> {}));
+                HookWiring.addTo(Paths.REFERENCE, hooks, type, service -> {}));
         return new LiveRun(new Twin(bounds, kernel, Compare.REFINEMENT, RunObserver.NONE));
     }
 

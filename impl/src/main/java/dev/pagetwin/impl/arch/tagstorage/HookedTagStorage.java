@@ -103,6 +103,18 @@ public final class HookedTagStorage extends TagStorage {
         // lets the design take a block and invalidate its cached data in either order.
         layout.forEachBlock(head, pages, (block, pagesInBlock) -> reportReserved(block));
         super.setReserved(head, pages);
+        requireUsedBlocksTaken(head, pages);
+    }
+
+    /** The checker compares the blocks with the specification's. A manager has only this test. */
+    private void requireUsedBlocksTaken(@PfnNo int head, int pages) {
+        if (frames.freeListener() != null) {
+            layout.forEachBlock(head, pages, (block, _) -> {
+                if (!hasNoUsers(block) && !isTaken(block)) {
+                    throw new IllegalStateException("the design does not hold block p" + block + ", which has tags");
+                }
+            });
+        }
     }
 
     @Override
@@ -112,12 +124,19 @@ public final class HookedTagStorage extends TagStorage {
             design.free(head, pages);
         }
         super.free(head, pages);
+        if (hasReservedStorage) {
+            requireUsedBlocksTaken(head, pages);
+        }
     }
 
     @Override
     public void beforeAllocation(@PfnNo int frame) {
         if (isStorageFrame(frame) && isTaken(blockAround(frame))) {
             design.reclaim(blockAround(frame));
+            if (frames.freeListener() != null && isTaken(blockAround(frame))) {
+                throw new IllegalStateException(
+                        "the design keeps block p" + blockAround(frame) + ", which has no tags");
+            }
         }
     }
 

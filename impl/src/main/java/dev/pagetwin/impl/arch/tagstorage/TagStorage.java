@@ -246,6 +246,10 @@ public class TagStorage {
     protected void addUsers(@PfnNo int block, int addedUsers) {
         if (users[block] == 0) {
             switchToTags(block);
+            FreeListener freeLists = frames.freeListener();
+            if (freeLists != null) {
+                freeLists.blockReserved(block);
+            }
         }
         users[block] += addedUsers;
     }
@@ -258,10 +262,6 @@ public class TagStorage {
     protected final void reportReserved(@PfnNo int block) {
         if (listener != null) {
             listener.blockReserved(block);
-        }
-        FreeListener freeLists = frames.freeListener();
-        if (freeLists != null) {
-            freeLists.blockReserved(block);
         }
     }
 
@@ -315,6 +315,10 @@ public class TagStorage {
         users[block] -= removedUsers;
         if (users[block] == 0) {
             switchToData(block);
+            FreeListener freeLists = frames.freeListener();
+            if (freeLists != null) {
+                freeLists.blockReleased(block);
+            }
         }
     }
 
@@ -331,10 +335,6 @@ public class TagStorage {
     protected final void reportReleased(@PfnNo int block) {
         if (listener != null) {
             listener.blockReleased(block);
-        }
-        FreeListener freeLists = frames.freeListener();
-        if (freeLists != null) {
-            freeLists.blockReleased(block);
         }
     }
 

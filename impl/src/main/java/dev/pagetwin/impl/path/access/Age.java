@@ -44,12 +44,19 @@ public class Age extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int head = k.frames.head(PteCodec.pfn(k.mms.pte(mm, va)));
-        rejection = canAgeEveryPte(mm, head);
+        // Usually all PTEs of the folio lie where its pages would if it were mapped whole.
+        int first = va - (PteCodec.pfn(k.mms.pte(mm, va)) - head);
+        int end = first + k.frames.pages(head);
+        if (!hasAllMappings(mm, first, end, head)) {
+            first = 0;
+            end = k.geometry.vas();
+        }
+        rejection = canAgeEveryPte(mm, first, end, head);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        int next = 0;
-        while (next < k.geometry.vas()) {
+        int next = first;
+        while (next < end) {
             @VpnNo int address = Ids.vpn(next);
             if (mapsFolio(mm, address, head)) {
                 int count = batches.batchLength(mm, address, k.mms.lastVa(), /* compareWriteBit= */ false);
@@ -63,8 +70,8 @@ public class Age extends KernelPath {
     }
 
     /** Requires that every PTE that maps the folio can be aged now, and that none lies in an mlocked VMA. */
-    private @Nullable Rejection canAgeEveryPte(int mm, @PfnNo int head) {
-        for (int i = 0; i < k.geometry.vas(); i++) {
+    private @Nullable Rejection canAgeEveryPte(int mm, int first, int end, @PfnNo int head) {
+        for (int i = first; i < end; i++) {
             @VpnNo int va = Ids.vpn(i);
             if (mapsFolio(mm, va, head)) {
                 Rejection rejection = k.guards.canUnmapPte(mm, va);
@@ -77,6 +84,17 @@ public class Age extends KernelPath {
             }
         }
         return null;
+    }
+
+    private boolean hasAllMappings(int mm, int first, int end, @PfnNo int head) {
+        if (first < 0 || end > k.geometry.vas()) {
+            return false;
+        }
+        int mappings = 0;
+        for (int i = first; i < end; i++) {
+            mappings += mapsFolio(mm, Ids.vpn(i), head) ? 1 : 0;
+        }
+        return mappings == k.frames.folioMapcount(head);
     }
 
     private boolean mapsFolio(int mm, @VpnNo int va, @PfnNo int head) {

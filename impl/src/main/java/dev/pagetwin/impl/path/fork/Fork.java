@@ -34,6 +34,9 @@ public class Fork extends KernelPath {
         k.mms.create(child);
         k.arch.initNewContext(child);
         k.mms.copyVmas(mm, child);
+        if (k.rmap != null) {
+            k.rmap.forkBegun(mm, child);
+        }
         proceed(mm, child, /* from= */ 0);
         return ResultCode.OK;
     }
@@ -46,6 +49,9 @@ public class Fork extends KernelPath {
         }
         if (next == Ids.NO_VPN) {
             k.calls.end(mm);
+            if (k.rmap != null) {
+                k.rmap.forkEnded(mm, child);
+            }
         } else {
             k.calls.recordFork(mm, child, next);
         }

@@ -248,23 +248,21 @@ public class Migrate extends KernelPath {
 
     private boolean inTaggedVma(@PfnNo int pfn) {
         @PfnNo int head = k.frames.head(pfn);
-        boolean isMapped = k.frames.folioMapcount(head) > 0;
+        if (k.frames.folioMapcount(head) == 0) {
+            // An unmapped folio has only migration entries, which are few and quickly found.
+            return k.mms.anyTaggedMigration(head, k.frames.pages(head));
+        }
+        @VpnNo int last = k.mms.lastVa();
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
-            @VpnNo int va = k.mms.alive(mm) ? nextCandidate(mm, 0, isMapped) : Ids.NO_VPN;
+            @VpnNo int va = k.mms.alive(mm) ? k.mms.firstWithPage(mm, 0, last) : Ids.NO_VPN;
             while (va != Ids.NO_VPN) {
                 if (refersToFolio(k.mms.pte(mm, va), head) && VmaFlags.mte(k.mms.vma(mm, va))) {
                     return true;
                 }
-                va = nextCandidate(mm, va + 1, isMapped);
+                va = k.mms.firstWithPage(mm, va + 1, last);
             }
         }
         return false;
-    }
-
-    /** An unmapped folio has only migration entries, which are few and quickly found. */
-    private @VpnNo int nextCandidate(int mm, int from, boolean isMapped) {
-        @VpnNo int last = k.mms.lastVa();
-        return isMapped ? k.mms.firstWithPage(mm, from, last) : k.mms.firstMigrating(mm, from, last);
     }
 
     private boolean refersToFolio(long pte, @PfnNo int head) {

@@ -1,6 +1,7 @@
 package dev.pagetwin.impl.path.shared;
 
 import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.MappingListener;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -13,6 +14,7 @@ import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.impl.page.PageCache;
 import dev.pagetwin.impl.swap.SwapMap;
 import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The whole state of one kernel, and the helpers that its paths share. */
 public final class Core {
@@ -53,6 +55,9 @@ public final class Core {
     public final Zapper zap;
 
     public final PmdMappings pmd;
+
+    /** Only the manager's kernel has this. */
+    public @Nullable MappingListener rmap;
 
     /**
      * @param paths creates the page tables, the tag storage and several helpers

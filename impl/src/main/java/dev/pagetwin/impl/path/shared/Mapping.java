@@ -46,8 +46,15 @@ public class Mapping extends KernelPath {
 
     /** The caller must hold a reference to the page, and hands that reference over to the PTE. */
     public void map(int mm, @VpnNo int va, long pte) {
-        k.frames.addRmap(PteCodec.pfn(pte));
+        addRmap(PteCodec.pfn(pte), mm, va);
         setPte(mm, va, pte);
+    }
+
+    private void addRmap(@PfnNo int pfn, int mm, @VpnNo int va) {
+        k.frames.addRmap(pfn);
+        if (k.rmap != null) {
+            k.rmap.mapping(pfn, mm, va);
+        }
     }
 
     /** Maps a new, exclusive page ({@code folio_add_new_anon_rmap}). */
@@ -87,7 +94,7 @@ public class Mapping extends KernelPath {
         long firstPte = withStorageCheck(pte);
         for (int i = 0; i < pages; i++) {
             long pagePte = PteCodec.advance(firstPte, /* frames= */ i);
-            k.frames.addRmap(PteCodec.pfn(pagePte));
+            addRmap(PteCodec.pfn(pagePte), mm, Ids.vpn(va + i));
             syncTags(mm, Ids.vpn(va + i), pagePte);
         }
         k.mms.tables().setAll(mm, va, firstPte, pages);

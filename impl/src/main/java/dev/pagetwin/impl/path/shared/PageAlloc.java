@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path.shared;
 
+import dev.pagetwin.impl.FreeListener;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.spec.id.PfnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -47,6 +48,10 @@ public class PageAlloc extends KernelPath {
             k.frames.allocate(Ids.pfn(pfn + i));
         }
         k.frames.prepCompound(pfn, order);
+        FreeListener freeLists = k.frames.freeListener();
+        if (freeLists != null) {
+            freeLists.folioAllocated(pfn);
+        }
         if (tagged) {
             // arch_alloc_page: reserves tag storage for a new folio, if possible without blocking.
             k.storage.tryReserve(pfn);

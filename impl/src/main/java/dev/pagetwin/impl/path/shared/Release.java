@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.path.shared;
 
+import dev.pagetwin.impl.FreeListener;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.FolioLock;
@@ -34,6 +35,14 @@ public class Release extends KernelPath {
         }
     }
 
+    /** {@code deferred_split_folio}, for a page of which a zap or a copy on write has just removed a mapping. */
+    public void deferSplit(@PfnNo int pfn) {
+        FreeListener freeLists = k.frames.freeListener();
+        if (freeLists != null && k.frames.large(pfn)) {
+            freeLists.largeFolioUnmapped(k.frames.head(pfn));
+        }
+    }
+
     /** Transfers the PTE's dirty bit to the folio ({@code folio_mark_dirty}). */
     public void keepDirty(long pte, @PfnNo int pfn) {
         if (PteCodec.isDirty(pte)) {
@@ -44,6 +53,7 @@ public class Release extends KernelPath {
     /** Drops a mapping and its reference. After the last mapping, the page also leaves the swap cache if it can. */
     public void unmap(@PfnNo int pfn) {
         k.frames.removeRmap(pfn);
+        deferSplit(pfn);
         freeSwapIfUnmapped(pfn);
         put(pfn);
     }

@@ -40,7 +40,7 @@ public class Punch extends KernelPath {
         if (k.frames.locked(pfn)) {
             return Rejection.FOLIO_LOCKED;
         }
-        for (int mm = 0; mm < k.geometry.mms(); mm++) {
+        for (int mm = 0; mm < k.geometry.mms() && k.frames.mapcount(pfn) > 0; mm++) {
             for (int i = 0; i < k.geometry.vas() && k.mms.tables().mayMap(mm, pfn); i++) {
                 if (maps(mm, Ids.vpn(i), pfn) && k.calls.pteLocked(mm, Ids.vpn(i))) {
                     return Rejection.PTE_LOCKED;

@@ -19,21 +19,20 @@ public class Exit extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (otherLiveProcesses(mm) == 0) {
+        if (!hasOtherLiveProcess(mm)) {
             return ResultCode.rejected(Rejection.LAST_MM);
         }
         k.zap.begin(mm, Ids.vpn(0), k.mms.lastVa(), ZapReason.EXIT);
         return ResultCode.OK;
     }
 
-    private int otherLiveProcesses(int mm) {
-        int others = 0;
+    private boolean hasOtherLiveProcess(int mm) {
         for (int other = 0; other < k.geometry.mms(); other++) {
             boolean exiting = k.calls.is(other, CallKind.ZAPPING) && k.calls.reason(other) == ZapReason.EXIT;
             if (other != mm && k.mms.alive(other) && !exiting) {
-                others++;
+                return true;
             }
         }
-        return others;
+        return false;
     }
 }

@@ -1,6 +1,5 @@
 package dev.pagetwin.impl.path.vma;
 
-import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.impl.path.shared.Core;
@@ -20,9 +19,7 @@ public class Mmap extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        for (int i = 0; i < len; i++) {
-            k.mms.setVma(mm, Ids.vpn(va + i), VmaFlags.of(prot, mte));
-        }
+        k.mms.setVmas(mm, va, len, VmaFlags.of(prot, mte));
         return ResultCode.OK;
     }
 }

@@ -273,6 +273,9 @@ public class Mremap extends KernelPath {
         @VpnNo int next = nextToMove(mm, at, lastToMove);
         if (next == Ids.NO_VPN) {
             k.mms.removeVmas(mm, from, oldLen);
+            if (k.rmap != null) {
+                k.rmap.moved(mm, k.calls.mremapDestination(mm), Math.min(oldLen, newLen));
+            }
             k.calls.end(mm);
         } else {
             k.calls.recordMremap(

@@ -3,6 +3,7 @@ package dev.pagetwin.impl.path.vma;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
+import dev.pagetwin.impl.mm.PinTable;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.KernelPath;
@@ -67,16 +68,18 @@ public class Zap extends KernelPath implements Zapper {
             unpinAll(mm);
             k.mms.remove(mm);
             k.arch.destroyContext(mm);
+            if (k.rmap != null) {
+                k.rmap.exited(mm);
+            }
         }
         k.calls.end(mm);
     }
 
     /** Releases the process's pins, as closing its files on exit does. */
     protected void unpinAll(int mm) {
-        for (int va = 0; va <= k.mms.lastVa() && !k.mms.pins().isEmpty(); va++) {
-            if (k.mms.pins().page(mm, Ids.vpn(va)) != Ids.NO_PFN) {
-                k.release.unpin(mm, Ids.vpn(va));
-            }
+        PinTable pins = k.mms.pins();
+        for (@VpnNo int va = pins.next(mm, /* from= */ 0); va != Ids.NO_VPN; va = pins.next(mm, va + 1)) {
+            k.release.unpin(mm, va);
         }
     }
 
@@ -104,6 +107,7 @@ public class Zap extends KernelPath implements Zapper {
             keepDirty(pte, pfn);
         }
         removeRmap(pfn);
+        k.release.deferSplit(pfn);
         k.release.freeSwapIfUnmapped(pfn);
         k.release.put(pfn);
     }

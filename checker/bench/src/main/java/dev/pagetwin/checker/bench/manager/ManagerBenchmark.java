@@ -14,12 +14,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /** The program of {@code manager.sh}, which has the method. */
 public final class ManagerBenchmark {
     private static final int PAGES_PER_MIB = 256;
     private static final int WARM_UP_ROUNDS = 2;
     private static final int ROUNDS = 7;
+    private static final int WARM_UP_RUNS = 30;
+    private static final int TIMES_AS_LARGE = 10;
 
     private final String linuxProgram;
     private final int pages;
@@ -27,14 +30,19 @@ public final class ManagerBenchmark {
     private final byte[] source;
     private final byte[] target;
 
+    /** One MiB, which a range is read into or written from. */
+    private final byte[] range = new byte[PAGES_PER_MIB * PAGE];
+
     /** Nanoseconds for a page. */
-    private record Peers(double fork, double munmap, double zeroing, double copying) {
+    private record Peers(double fork, double munmap, double zeroing, double copying, double reading, double writing) {
         double of(Call call) {
             return switch (call) {
                 case FORK -> fork;
                 case MUNMAP -> munmap;
                 case FAULT_IN -> zeroing;
                 case COPY_ON_WRITE, SWAP_OUT, SWAP_IN, MIGRATION -> copying;
+                case LOAD_RANGE -> reading;
+                case STORE_RANGE -> writing;
             };
         }
 
@@ -43,6 +51,7 @@ public final class ManagerBenchmark {
                 case FORK, MUNMAP -> "Linux";
                 case FAULT_IN -> "zeroing";
                 case COPY_ON_WRITE, SWAP_OUT, SWAP_IN, MIGRATION -> "copying";
+                case LOAD_RANGE, STORE_RANGE -> "arraycopy";
             };
         }
     }
@@ -74,10 +83,43 @@ public final class ManagerBenchmark {
         ManagerBenchmark benchmark =
                 new ManagerBenchmark(args[0], Integer.parseInt(args[1]), Integer.parseInt(args[2]));
         System.out.printf(
-                "%-12s %-14s %8s %-8s %6s %6s %9s %6s%n",
+                "%-12s %-14s %8s %-9s %6s %6s %9s %6s%n",
                 "machine", "call", args[1] + " MiB", "peer", "ns", "ratio", args[2] + " MiB", "growth");
         for (Machine machine : Machine.values()) {
             print(machine, benchmark.measure(machine));
+        }
+        System.out.printf("%n%-12s %-16s %9s %9s %6s%n", "machine", "workload", "50 % full", "99.9 %", "ratio");
+        for (Workload workload : List.of(Workload.REFILL, Workload.SWAP_IN)) {
+            compare(workload, /* firstSize= */ TIMES_AS_LARGE * workload.size, Workload.HALF_FULL);
+        }
+        System.out.printf("%n%-12s %-16s %9s %9s %6s%n", "machine", "workload", "small", "10 times", "growth");
+        for (Workload workload : Workload.values()) {
+            compare(workload, workload.size, Workload.NEARLY_FULL);
+        }
+    }
+
+    /** Times the workload as given, and then large and nearly full. */
+    private static void compare(Workload workload, int firstSize, double firstShare) {
+        record Pair(double first, double second) {}
+        for (Machine machine : Machine.values()) {
+            // A run has few calls, so the JIT compiler needs many runs.
+            for (int i = 0; i < WARM_UP_RUNS; i++) {
+                workload.nanos(machine, workload.size, Workload.NEARLY_FULL);
+            }
+            List<Pair> rounds = Stream.generate(() -> new Pair(
+                            workload.nanos(machine, firstSize, firstShare),
+                            workload.nanos(machine, TIMES_AS_LARGE * workload.size, Workload.NEARLY_FULL)))
+                    .limit(WARM_UP_ROUNDS + ROUNDS)
+                    .toList()
+                    .subList(WARM_UP_ROUNDS, WARM_UP_ROUNDS + ROUNDS);
+            System.out.printf(
+                    Locale.ROOT,
+                    "%-12s %-16s %9.0f %9.0f %6.2f%n",
+                    text(machine),
+                    text(workload),
+                    median(rounds, Pair::first),
+                    median(rounds, Pair::second),
+                    median(rounds, pair -> pair.second / pair.first));
         }
     }
 
@@ -87,7 +129,7 @@ public final class ManagerBenchmark {
         List<Round> rounds = new ArrayList<>();
         for (int i = 1; i <= WARM_UP_ROUNDS + ROUNDS; i++) {
             System.err.println("manager.sh: " + text(machine) + ", round " + i + " of " + (WARM_UP_ROUNDS + ROUNDS));
-            rounds.add(new Round(measurePeers(), small.round(), large.round()));
+            rounds.add(new Round(measurePeers(), small.round(range), large.round(range)));
         }
         return rounds.subList(WARM_UP_ROUNDS, rounds.size());
     }
@@ -107,7 +149,21 @@ public final class ManagerBenchmark {
                 Double.parseDouble(linux[0]),
                 Double.parseDouble(linux[1]),
                 nanosOf(this::zeroPages) / pages,
-                nanosOf(this::copyPages) / pages);
+                nanosOf(this::copyPages) / pages,
+                nanosOf(this::readRanges) / pages,
+                nanosOf(this::writeRanges) / pages);
+    }
+
+    private void readRanges() {
+        for (int at = 0; at < target.length; at += range.length) {
+            System.arraycopy(target, at, range, 0, range.length);
+        }
+    }
+
+    private void writeRanges() {
+        for (int at = 0; at < target.length; at += range.length) {
+            System.arraycopy(range, 0, target, at, range.length);
+        }
     }
 
     private void zeroPages() {
@@ -126,7 +182,7 @@ public final class ManagerBenchmark {
         for (Call call : Call.values()) {
             System.out.printf(
                     Locale.ROOT,
-                    "%-12s %-14s %8.0f %-8s %6.0f %6.2f %9.0f %6.2f%n",
+                    "%-12s %-14s %8.0f %-9s %6.0f %6.2f %9.0f %6.2f%n",
                     text(machine),
                     text(call),
                     median(rounds, round -> round.ofSmall(call)),
@@ -138,7 +194,7 @@ public final class ManagerBenchmark {
         }
     }
 
-    private static double median(List<Round> rounds, ToDoubleFunction<Round> quantity) {
+    private static <T> double median(List<T> rounds, ToDoubleFunction<T> quantity) {
         return rounds.stream().mapToDouble(quantity).sorted().toArray()[rounds.size() / 2];
     }
 }

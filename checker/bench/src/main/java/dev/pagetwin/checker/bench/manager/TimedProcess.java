@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.bench.manager;
 
 import static dev.pagetwin.spec.memory.Memory.GRANULE;
+import static dev.pagetwin.spec.memory.Memory.PAGE;
 import static dev.pagetwin.spec.memory.Memory.pointer;
 
 import dev.pagetwin.impl.manager.Config;
@@ -11,13 +12,22 @@ import java.lang.management.ManagementFactory;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongConsumer;
 
 /** Times the calls of one process on a manager. The upper half of its pages is tagged, with two tags in each page. */
 final class TimedProcess {
     enum Machine {
         SMALL_PAGES,
         CONTPTE,
-        LENDING
+        LENDING;
+
+        Config applyTo(Config plain) {
+            return switch (this) {
+                case SMALL_PAGES -> plain;
+                case CONTPTE -> plain.withLargeFolios(4, 16);
+                case LENDING -> plain.withLentTagStorage(32, 1);
+            };
+        }
     }
 
     enum Call {
@@ -27,7 +37,9 @@ final class TimedProcess {
         COPY_ON_WRITE,
         SWAP_OUT,
         SWAP_IN,
-        MIGRATION
+        MIGRATION,
+        LOAD_RANGE,
+        STORE_RANGE
     }
 
     private final int pages;
@@ -41,11 +53,7 @@ final class TimedProcess {
                 .withProcesses(2, pages)
                 .withSwap(pages)
                 .withCma(pages);
-        config = switch (machine) {
-            case SMALL_PAGES -> plain;
-            case CONTPTE -> plain.withLargeFolios(4, 16);
-            case LENDING -> plain.withLentTagStorage(32, 1);
-        };
+        config = machine.applyTo(plain);
         manager = new Manager(config);
     }
 
@@ -60,8 +68,12 @@ final class TimedProcess {
         return (double) (ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start);
     }
 
-    /** Nanoseconds for a page. Later rounds reuse the frames and buffers of earlier ones. */
-    Map<Call, Double> round() {
+    /**
+     * Nanoseconds for a page. Later rounds reuse the frames and buffers of earlier ones.
+     *
+     * @param array is copied to and from each part of the process that has its size
+     */
+    Map<Call, Double> round(byte[] array) {
         Map<Call, Double> nanos = new EnumMap<>(Call.class);
         nanos.put(Call.FAULT_IN, fill() / pages);
         nanos.put(Call.FORK, nanosOf(() -> manager.fork(0, 1)) / pages);
@@ -76,11 +88,24 @@ final class TimedProcess {
         nanos.put(Call.MIGRATION, perEvent(VmEvent.MIGRATION_FOR_DEVICE, () -> manager.cmaAlloc(config.cmaFrames())));
         manager.cmaRelease(config.frames() - config.cmaFrames());
         loadAll();
+        nanos.put(Call.LOAD_RANGE, perPageOfRanges(array, at -> manager.loadRange(0, at, array)));
+        nanos.put(Call.STORE_RANGE, perPageOfRanges(array, at -> manager.storeRange(0, at, array)));
         manager.munmap(0, 0, pages);
         if (manager.inUse().orElseThrow() != 0) {
             throw new IllegalStateException("the manager has leaked");
         }
         return nanos;
+    }
+
+    private double perPageOfRanges(byte[] array, LongConsumer copy) {
+        int pagesOfRange = array.length / PAGE;
+        int ranges = pages / pagesOfRange;
+        double nanos = nanosOf(() -> {
+            for (int i = 0; i < ranges; i++) {
+                copy.accept(pointer(i * pagesOfRange, /* offset= */ 0, /* tag= */ 0));
+            }
+        });
+        return nanos / ranges / pagesOfRange;
     }
 
     private double perEvent(VmEvent event, Runnable work) {

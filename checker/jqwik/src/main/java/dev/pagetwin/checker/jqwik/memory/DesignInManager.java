@@ -4,6 +4,8 @@ import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.design.inspect.LeakRuleAdapter;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.PageTableHooks;
+import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.manager.Manager;
 import dev.pagetwin.spec.memory.Memory;
 import java.util.Optional;
@@ -27,7 +29,7 @@ final class DesignInManager {
     /**
      * Returns whether the memory is a manager with a user's design. The built-in ones count their own leaks.
      *
-     * @param untested gets each part of the design that may leak unseen
+     * @param untested gets each part of the design that may leak or fail unseen
      */
     static boolean addLeakRule(Memory memory, Consumer<String> untested) {
         if (!(memory instanceof Manager manager)) {
@@ -37,6 +39,9 @@ final class DesignInManager {
         Class<?> design = kernel.designState().getClass();
         if (design.getPackageName().startsWith(Kernel.class.getPackageName())) {
             return false;
+        }
+        if (kernel.designState() instanceof PageTableHooks || kernel.designState() instanceof TagStorageHooks) {
+            untested.accept("the design's flushes, cache maintenance and races, which only pagetwin check sees");
         }
         RULES.get(design)
                 .ifPresentOrElse(

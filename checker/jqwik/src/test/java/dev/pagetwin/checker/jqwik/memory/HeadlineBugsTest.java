@@ -16,11 +16,13 @@ import dev.pagetwin.impl.path.shared.Paths;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import outside.FoldsAnyRun;
 
-/** The three seeded bugs of {@code ImplementationTest}, seen only through {@code Memory}. */
+/** Bugs in the manager's kernel and in a user's design, seen only through {@code Memory}. */
 @Tag("slow")
 class HeadlineBugsTest {
     private static final Config CONFIG = ManagerPropertyTest.SMALL.withLargeFolios(2, 4);
@@ -30,6 +32,7 @@ class HeadlineBugsTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             unuse-forgets-restore, ldg is wrong|(load|store) is (wrong|refused with TAG_CHECK)
+            shmem-forgets-restore, ldg is wrong|(load|store) is (wrong|refused with TAG_CHECK)
             swap-range-free-forgets-invalidate, memory leaks
             set-keeps-cont, a contpte block is broken
             """)
@@ -50,6 +53,16 @@ class HeadlineBugsTest {
             assertThat(result.message()).containsPattern("^(" + problem + ")[.]");
             // The last statement only reads what has gone wrong.
             assertThat(statements).as("seed %d", seed).hasSizeLessThanOrEqualTo(MAX_CALLS + 1);
+        }
+    }
+
+    @Test
+    void eachSeedFindsAUsersFoldOfAMisalignedBlock(@TempDir Path temp) {
+        Config config = ManagerPropertyTest.SMALL.withLargeFolios(3, 4);
+        for (int seed = 1; seed <= SEEDS; seed++) {
+            Jqwik.Result result =
+                    Contracts.run(() -> new Manager(config, new FoldsAnyRun()), seed, /* chains= */ 1000, temp);
+            assertThat(result.message()).as("seed %d", seed).startsWith("a contpte block is broken.");
         }
     }
 }

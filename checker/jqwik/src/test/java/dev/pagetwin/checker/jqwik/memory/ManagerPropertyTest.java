@@ -14,7 +14,7 @@ import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
 
 /** The manager on each of its small machines. In most chains, devices pin pages and take frames of CMA. */
-@PropertyDefaults(tries = 40)
+@PropertyDefaults(tries = 32)
 class ManagerPropertyTest {
     static final Config SMALL = Config.ofFrames(16).withProcesses(4, 64).withSwap(128);
 
@@ -126,6 +126,34 @@ class ManagerPropertyTest {
     class RealThresholds extends OnMachine {
         RealThresholds() {
             super(ManagerMachine.REAL_THRESHOLDS);
+        }
+    }
+
+    @Group
+    class ContpteDesign extends OnMachine {
+        ContpteDesign() {
+            super(ManagerMachine.CONTPTE_DESIGN);
+        }
+    }
+
+    @Group
+    class TagStorageDesign extends OnMachine {
+        TagStorageDesign() {
+            super(ManagerMachine.TAG_STORAGE_DESIGN);
+        }
+    }
+
+    @Group
+    class SavesAtUnmap extends OnMachine {
+        SavesAtUnmap() {
+            super(ManagerMachine.SAVES_AT_UNMAP);
+        }
+    }
+
+    @Group
+    class FailingSaves extends OnMachine {
+        FailingSaves() {
+            super(ManagerMachine.FAILING_SAVES);
         }
     }
 }

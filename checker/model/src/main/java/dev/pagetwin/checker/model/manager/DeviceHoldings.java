@@ -155,11 +155,6 @@ final class DeviceHoldings implements Devices {
         pins.removeIf(pin -> pin.pid == pid);
     }
 
-    void unpinAllOf(int pid) {
-        pins.stream().filter(pin -> pin.pid == pid).forEach(pin -> manager.unpin(pid, pin.page));
-        noteExit(pid);
-    }
-
     void releaseAll() {
         pins.forEach(pin -> manager.unpin(pin.pid, pin.page));
         pins.clear();

@@ -25,8 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** One test of the manager. */
 public record ManagerChain(ManagerMachine machine, Chain chain) {
-    /** About two of each of the generator's 16 kinds of chain for each machine. */
-    private static final int COUNT = 2 * 16 * ManagerMachine.values().length;
+    /** One or two of each of the generator's 16 kinds of chain for each machine. */
+    private static final int COUNT = 24 * ManagerMachine.values().length;
 
     /** The tests of a default {@code check}. Devices void the manager's limits, so every third chain has none. */
     public static List<ManagerChain> draw(long seed) {

@@ -1,10 +1,13 @@
 package dev.pagetwin.checker.model.manager;
 
+import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
+import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Thresholds;
 import dev.pagetwin.impl.Tuning.Claim;
-import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.mte.MteCompressed;
+import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteSlab;
 import dev.pagetwin.impl.manager.AllocationPolicy;
 import dev.pagetwin.impl.manager.Config;
@@ -29,13 +32,18 @@ public enum ManagerMachine {
     STORAGE_AS_CMA,
     STORAGE_CLAIMED_WHEN_TAGGED,
     STORAGE_CLAIMED_AT_BOOT,
-    REAL_THRESHOLDS;
+    REAL_THRESHOLDS,
+    CONTPTE_DESIGN,
+    TAG_STORAGE_DESIGN,
+    SAVES_AT_UNMAP,
+    /** Saves fail while a device holds anything, since the manager's limits are void then anyway. */
+    FAILING_SAVES;
 
     private Config config() {
         return switch (this) {
             case SMALL_PAGES -> small().withCma(10);
             case FOLIO_OF_ONE_BLOCK -> small().withLargeFolios(2, 4).withCma(8);
-            case FOLIO_OF_TWO_BLOCKS ->
+            case FOLIO_OF_TWO_BLOCKS, CONTPTE_DESIGN ->
                 Config.ofFrames(32).withProcesses(4, 64).withSwap(256).withLargeFolios(3, 4);
             case STORAGE_BLOCKS_OF_TWO_FRAMES ->
                 small().withLentTagStorage(2, 2).withCma(4);
@@ -88,7 +96,14 @@ public enum ManagerMachine {
     /** The result also implements {@code Devices}. */
     public Memory boot() {
         Config config = config();
-        ArchHooks design = this == COMPRESSED_TAGS ? new MteCompressed() : new MteSlab();
+        DesignHooks design = switch (this) {
+            case COMPRESSED_TAGS -> new MteCompressed();
+            case CONTPTE_DESIGN -> new FoldingHooks();
+            case TAG_STORAGE_DESIGN -> new LazyBlockHooks();
+            case SAVES_AT_UNMAP -> new MteSaveAtUnmap();
+            case FAILING_SAVES -> new FailingStore();
+            default -> new MteSlab();
+        };
         AllocationPolicy policy = switch (this) {
             case FOLIO_OF_ONE_BLOCK -> ManagerMachine::takeHighest;
             case STORAGE_AS_CMA -> new Policy(Claim.ON_DEMAND, /* listsStorageAsCma= */ true);
@@ -96,7 +111,11 @@ public enum ManagerMachine {
             case STORAGE_CLAIMED_AT_BOOT -> new Policy(Claim.ALWAYS, /* listsStorageAsCma= */ false);
             default -> AllocationPolicy.STORAGE_FIRST;
         };
-        return new ManagerWithDevices(
+        ManagerWithDevices memory = new ManagerWithDevices(
                 new Manager(config, design, policy, Paths.REFERENCE, Steps::new, thresholds()), config);
+        if (design instanceof FailingStore store) {
+            store.failWhile(memory::hasDevicesAtWork);
+        }
+        return memory;
     }
 }

@@ -4,7 +4,7 @@ import dev.pagetwin.checker.memory.Devices;
 import dev.pagetwin.impl.manager.Config;
 import dev.pagetwin.impl.manager.Manager;
 import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.memory.Memory;
+import dev.pagetwin.spec.memory.ExtendedMemory;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -14,7 +14,7 @@ import java.util.function.IntSupplier;
  * The caller of a manager that also has devices. They void the manager's limits, so after {@code NO_MEMORY} they let go
  * and the call is made again. The manager gives every answer.
  */
-final class ManagerWithDevices implements Memory, Devices {
+final class ManagerWithDevices implements ExtendedMemory, Devices {
     private final Manager manager;
     private final DeviceHoldings holdings;
 
@@ -26,6 +26,10 @@ final class ManagerWithDevices implements Memory, Devices {
     @Override
     public void act(int pid, int page, int pages, Action action) {
         holdings.act(pid, page, pages, action);
+    }
+
+    boolean hasDevicesAtWork() {
+        return !holdings.isEmpty();
     }
 
     private int ask(IntSupplier call) {
@@ -56,10 +60,8 @@ final class ManagerWithDevices implements Memory, Devices {
         return manager.inUse();
     }
 
-    /** The manager refuses it with a pin. */
     @Override
     public void fork(int pid, int child) {
-        holdings.unpinAllOf(pid);
         run(() -> manager.fork(pid, child));
     }
 
@@ -69,6 +71,19 @@ final class ManagerWithDevices implements Memory, Devices {
             manager.mmap(pid, page, pages, prot, tagged);
             holdings.noteUnmapped(pid, page, pages);
         });
+    }
+
+    @Override
+    public void mmap(int pid, int page, int pages, Prot prot, boolean tagged, Set<MapFlag> flags) {
+        run(() -> {
+            manager.mmap(pid, page, pages, prot, tagged, flags);
+            holdings.noteUnmapped(pid, page, pages);
+        });
+    }
+
+    @Override
+    public void advise(int pid, int page, int pages, ForkAdvice advice) {
+        run(() -> manager.advise(pid, page, pages, advice));
     }
 
     @Override
@@ -91,10 +106,24 @@ final class ManagerWithDevices implements Memory, Devices {
     public void mremap(int pid, int page, int pages, int to, int newPages) {
         run(() -> {
             manager.mremap(pid, page, pages, to, newPages);
-            int kept = to == page ? Math.min(pages, newPages) : 0;
-            holdings.noteUnmapped(pid, page + kept, pages - kept);
-            holdings.noteUnmapped(pid, to + kept, newPages - kept);
+            noteRemapped(pid, page, pages, to, newPages);
         });
+    }
+
+    @Override
+    public boolean mremapMayMove(int pid, int page, int pages, int to, int newPages) {
+        int moves = ask(() -> {
+            boolean hasMoved = manager.mremapMayMove(pid, page, pages, to, newPages);
+            noteRemapped(pid, page, pages, hasMoved ? to : page, newPages);
+            return hasMoved ? 1 : 0;
+        });
+        return moves == 1;
+    }
+
+    private void noteRemapped(int pid, int page, int pages, int to, int newPages) {
+        int kept = to == page ? Math.min(pages, newPages) : 0;
+        holdings.noteUnmapped(pid, page + kept, pages - kept);
+        holdings.noteUnmapped(pid, to + kept, newPages - kept);
     }
 
     @Override

@@ -10,18 +10,27 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Advice;
+import dev.pagetwin.spec.id.ForkAdvice;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Age;
 import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.access.Stg;
 import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.fork.Cow;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.fork.ForkCopy;
 import dev.pagetwin.spec.op.fork.Pin;
 import dev.pagetwin.spec.op.fork.Unpin;
+import dev.pagetwin.spec.op.fork.ZeroPage;
+import dev.pagetwin.spec.op.large.Batch;
 import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.op.large.Split;
 import dev.pagetwin.spec.op.migrate.Migrate;
+import dev.pagetwin.spec.op.shmem.Pageout;
+import dev.pagetwin.spec.op.shmem.Punch;
+import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.op.swap.FreeSwap;
 import dev.pagetwin.spec.op.swap.Readahead;
 import dev.pagetwin.spec.op.swap.Reclaim;
@@ -30,10 +39,16 @@ import dev.pagetwin.spec.op.swap.Swapoff;
 import dev.pagetwin.spec.op.swap.Swapon;
 import dev.pagetwin.spec.op.swap.Unuse;
 import dev.pagetwin.spec.op.tagstorage.Storage;
+import dev.pagetwin.spec.op.vma.Exit;
 import dev.pagetwin.spec.op.vma.Madvise;
+import dev.pagetwin.spec.op.vma.MadviseFork;
 import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.op.vma.Mprotect;
+import dev.pagetwin.spec.op.vma.Mremap;
+import dev.pagetwin.spec.op.vma.Munmap;
 import dev.pagetwin.spec.op.vma.Zap;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
@@ -49,6 +64,7 @@ public final class TwinSteps extends Steps {
     private static final SwapDeviceId DEVICE = SwapDeviceId.of(0);
     private static final int TAG_VALUES = 16;
     private static final int DATA_VALUES = 2;
+    private static final int MAX_OFFSETS = 1024;
 
     private final Twin twin;
     private final LiveRun run;
@@ -100,7 +116,8 @@ public final class TwinSteps extends Steps {
                 TAG_VALUES,
                 DATA_VALUES,
                 profile,
-                geometry.offsets(),
+                // The manager uses the lowest offsets first.
+                Math.min(geometry.offsets(), MAX_OFFSETS),
                 geometry.order(),
                 geometry.devices(),
                 geometry.cont() == 1 ? 0 : geometry.cont(),
@@ -145,6 +162,11 @@ public final class TwinSteps extends Steps {
     }
 
     @Override
+    protected long adviseFork(int mm, int va, int len, ForkAdvice advice) {
+        return take(new MadviseFork(MmId.of(mm), Va.of(va), len, advice));
+    }
+
+    @Override
     protected long dontNeed(int mm, int va, int len) {
         return take(new Madvise(MmId.of(mm), Va.of(va), len, Advice.DONTNEED));
     }
@@ -165,8 +187,93 @@ public final class TwinSteps extends Steps {
     }
 
     @Override
-    protected long fault(int mm, int va, boolean write, int frame) {
-        return take(new Fault(MmId.of(mm), Va.of(va), write, Pfn.of(frame)));
+    protected long beginMunmap(int mm, int va, int len) {
+        return take(new Munmap(MmId.of(mm), Va.of(va), len));
+    }
+
+    @Override
+    protected long beginExit(int mm) {
+        return take(new Exit(MmId.of(mm)));
+    }
+
+    @Override
+    protected long zapBatch(int mm) {
+        return take(new Batch.Zap(MmId.of(mm)));
+    }
+
+    @Override
+    protected long beginMprotect(int mm, int va, int len, Prot prot, boolean mte) {
+        return take(new Mprotect(MmId.of(mm), Va.of(va), len, prot, mte));
+    }
+
+    @Override
+    protected long protectBatch(int mm) {
+        return take(new Batch.Protect(MmId.of(mm)));
+    }
+
+    @Override
+    protected long protectPte(int mm) {
+        return take(new Mprotect.ChangePte(MmId.of(mm)));
+    }
+
+    @Override
+    protected long clearTags(int mm) {
+        return take(new Mprotect.ClearTags(MmId.of(mm)));
+    }
+
+    @Override
+    protected long beginMremap(int mm, int va, int len, int newLen, int to) {
+        return take(new Mremap(MmId.of(mm), Va.of(va), len, newLen, to == Kernel.NONE ? null : Va.of(to)));
+    }
+
+    @Override
+    protected long clearForMove(int mm) {
+        return take(new Mremap.Clear(MmId.of(mm)));
+    }
+
+    @Override
+    protected long moveBatch(int mm) {
+        return take(new Batch.Move(MmId.of(mm)));
+    }
+
+    @Override
+    protected long movePte(int mm) {
+        return take(new Mremap.MovePte(MmId.of(mm), Op.Alloc.OK));
+    }
+
+    @Override
+    protected long beginFork(int mm, int child) {
+        return take(new Fork(MmId.of(mm), MmId.of(child)));
+    }
+
+    @Override
+    protected long forkBatch(int mm) {
+        return take(new Batch.Fork(MmId.of(mm)));
+    }
+
+    @Override
+    protected long forkPte(int mm) {
+        return take(new Fork.CopyPte(MmId.of(mm), Op.Alloc.OK));
+    }
+
+    @Override
+    protected long forkCopy(int mm, int frame) {
+        return take(new ForkCopy(MmId.of(mm), frame == Kernel.NONE ? null : Pfn.of(frame)));
+    }
+
+    @Override
+    protected long zeroPageFault(int mm, int va) {
+        return take(new ZeroPage.Fault(MmId.of(mm), Va.of(va)));
+    }
+
+    @Override
+    protected long zeroPageCow(int mm, int va, int frame) {
+        return take(new ZeroPage.Cow(MmId.of(mm), Va.of(va), Pfn.of(frame)));
+    }
+
+    @Override
+    protected long writeFault(int mm, int va, int frame) {
+        return take(new Fault(MmId.of(mm), Va.of(va), /* write= */ true, Pfn.of(frame)));
     }
 
     @Override
@@ -222,6 +329,16 @@ public final class TwinSteps extends Steps {
     @Override
     protected long unpin(int mm, int va) {
         return take(new Unpin(MmId.of(mm), Va.of(va)));
+    }
+
+    @Override
+    protected long ageByReclaim(int mm, int va) {
+        return take(new Age.Reference(MmId.of(mm), Va.of(va)));
+    }
+
+    @Override
+    protected long ageByAdvice(int mm, int va) {
+        return take(new Age.Cold(MmId.of(mm), Va.of(va), /* races= */ false));
     }
 
     @Override
@@ -302,6 +419,56 @@ public final class TwinSteps extends Steps {
     @Override
     protected long swapoffInterrupt() {
         return take(new Swapoff.Interrupt(DEVICE));
+    }
+
+    @Override
+    protected long shmemMmap(int mm, int va, int len, int offset, Prot prot, boolean mte) {
+        return take(new Shmem.Mmap(MmId.of(mm), Va.of(va), len, Offset.of(offset), prot, mte));
+    }
+
+    @Override
+    protected long shmemAdd(int offset, int frame) {
+        return take(new Shmem.Add(Offset.of(offset), Pfn.of(frame)));
+    }
+
+    @Override
+    protected long shmemFault(int mm, int va, boolean write) {
+        return take(new Shmem.Fault(MmId.of(mm), Va.of(va), write));
+    }
+
+    @Override
+    protected long shmemIsolate(int frame) {
+        return take(new Pageout.Isolate(Pfn.of(frame)));
+    }
+
+    @Override
+    protected long shmemUnmap(int mm, int va) {
+        return take(new Pageout.Unmap(MmId.of(mm), Va.of(va)));
+    }
+
+    @Override
+    protected long shmemWritepage(int frame, int slot) {
+        return take(new Pageout.Writepage(Pfn.of(frame), SlotId.of(slot), Op.Alloc.OK));
+    }
+
+    @Override
+    protected long shmemLookup(int mm, int va) {
+        return take(new Shmem.Lookup(MmId.of(mm), Va.of(va)));
+    }
+
+    @Override
+    protected long shmemSwapIn(int mm) {
+        return take(new Shmem.SwapIn(MmId.of(mm)));
+    }
+
+    @Override
+    protected long shmemUnuse(int offset) {
+        return take(new Shmem.Unuse(Offset.of(offset)));
+    }
+
+    @Override
+    protected long punch(int offset) {
+        return take(new Punch(Offset.of(offset)));
     }
 
     @Override

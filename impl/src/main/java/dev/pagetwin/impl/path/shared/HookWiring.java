@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.design.inspect;
+package dev.pagetwin.impl.path.shared;
 
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageTableEnv;
@@ -10,7 +10,6 @@ import dev.pagetwin.impl.arch.tagstorage.HookedTagStorage;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.shared.Paths;
 import java.util.function.Consumer;
 
 /**
@@ -21,18 +20,11 @@ public final class HookWiring {
     private HookWiring() {}
 
     /**
-     * At boot, {@code services} is called with the design's {@link PageTableEnv} and {@link TagStorageEnv}, if it gets
-     * them.
+     * @param designClass shows whether the design overrides an optional hook, since {@code design} may be a proxy
+     * @param services gets the design's {@link PageTableEnv} and {@link TagStorageEnv} at boot, if it has them
      */
-    public static Paths paths(DesignHooks design, Consumer<Object> services) {
-        return paths(design, design.getClass(), services);
-    }
-
-    /**
-     * {@code design} may be a proxy, so {@code designClass} shows whether the real design overrides an optional hook.
-     */
-    public static Paths paths(DesignHooks design, Class<?> designClass, Consumer<Object> services) {
-        Paths paths = Paths.REFERENCE;
+    public static Paths addTo(Paths base, DesignHooks design, Class<?> designClass, Consumer<Object> services) {
+        Paths paths = base;
         if (design instanceof PageTableHooks hooks) {
             paths = paths.with(PageTables.class, kernel -> {
                 PlainPtes plainPtes = new PlainPtes();
