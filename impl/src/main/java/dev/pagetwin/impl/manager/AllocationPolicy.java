@@ -25,7 +25,7 @@ public interface AllocationPolicy {
     @PfnNo
     int allocate(FreeFrames free, int order, boolean tagged);
 
-    /** Called after a frame has returned to {@code free}. */
+    /** Called after a frame has returned to {@code free}. Must take no frame. */
     default void freed(FreeFrames free, @PfnNo int frame) {}
 
     /** When tag storage is withheld from data. */

@@ -40,7 +40,7 @@ final class Cma {
         sizeOfBuffer.put(first, size);
         if (!evacuator.empty(first, size, /* keep= */ Ids.NO_PFN, VmEvent.MIGRATION_FOR_DEVICE)) {
             release(first);
-            throw new Refused(Reason.NO_MEMORY, "the pages in CMA find no room elsewhere");
+            throw new Refused(Reason.NO_MEMORY, "the pages in CMA cannot move: " + Evacuator.WHY_NOT);
         }
         return first;
     }

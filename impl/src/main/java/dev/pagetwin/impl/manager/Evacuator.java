@@ -6,9 +6,12 @@ import dev.pagetwin.impl.manager.FreeFrames.Area;
 import dev.pagetwin.impl.manager.ReverseMap.Mapping;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.TagState;
+import java.util.function.IntSupplier;
 
 /** Moves pages out of frames that tags, a device or a long-term pin need, as {@code alloc_contig_range} does. */
 final class Evacuator {
+    static final String WHY_NOT = "no frame can be freed, the design fails to save tags, or Java's heap is full";
+
     private final Parts parts;
     private final KernelView view;
     private final Migrator migrator;
@@ -45,7 +48,7 @@ final class Evacuator {
 
     /** Migrates whatever is in the frame, unless reclaim takes it first. Returns whether it has left. */
     boolean moveAway(@PfnNo int frame, @PfnNo int keep, VmEvent reason) {
-        if (view.isFree(frame) || view.pincount(frame) > 0) {
+        if (view.isFree(frame) || view.pincount(frame) > 0 || !parts.bytes.hasHeap()) {
             return view.isFree(frame);
         }
         @PfnNo int head = view.head(frame);
@@ -56,7 +59,10 @@ final class Evacuator {
             return migrator.split(head) && moveAway(frame, keep, reason);
         }
         if (to == Ids.NO_PFN) {
-            to = reclaimer.reclaimFor(() -> target(/* order= */ 0, tagged, reason), keep);
+            IntSupplier take = () -> target(/* order= */ 0, tagged, reason);
+            to = reason == VmEvent.MIGRATION_FOR_PIN
+                    ? reclaimer.reclaimOrdinaryFor(take, keep)
+                    : reclaimer.reclaimFor(take, keep);
         }
         if (to == Ids.NO_PFN) {
             return view.isFree(frame);

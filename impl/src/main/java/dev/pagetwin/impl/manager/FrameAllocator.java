@@ -14,6 +14,15 @@ final class FrameAllocator {
         this.free = free;
     }
 
+    /** Tells the policy that a frame is on the lists again. */
+    static void tell(AllocationPolicy policy, FreeFrames free, @PfnNo int frame) {
+        int listed = free.countAll();
+        policy.freed(free, frame);
+        if (free.countAll() != listed) {
+            throw new BadPolicy("takes frames in freed, and may take them only in allocate");
+        }
+    }
+
     /** Returns -1 if the policy finds none. */
     @PfnNo
     int allocate(int order, boolean tagged) {

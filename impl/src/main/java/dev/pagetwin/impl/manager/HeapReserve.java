@@ -3,8 +3,8 @@ package dev.pagetwin.impl.manager;
 import java.lang.ref.SoftReference;
 
 /**
- * Heap that the bytes of pages must leave to all else, such as a refusal and the munmap after it. The garbage collector
- * gives it up before any allocation fails.
+ * Heap that the bytes and tags of pages must leave to all else, such as the rest of a step, or a munmap. The garbage
+ * collector gives it up before any allocation fails.
  */
 final class HeapReserve {
     /** G1 frees whole regions, each of which has up to a 2,048th of the heap. */
@@ -15,10 +15,15 @@ final class HeapReserve {
 
     private HeapReserve() {}
 
-    /** @throws OutOfMemoryError if the reserve was given up, and the heap has no room for it yet */
-    static void require() {
+    /** Takes the reserve again if it was given up, which fails while the heap has no room for it. */
+    static boolean isHeld() {
         if (reserve.get() == null) {
-            reserve = new SoftReference<>(new byte[BYTES]);
+            try {
+                reserve = new SoftReference<>(new byte[BYTES]);
+            } catch (OutOfMemoryError _) {
+                return false;
+            }
         }
+        return true;
     }
 }

@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * write, reclaims under pressure, and can use large folios with contpte and lend tag storage to data. Not thread-safe.
  *
  * <p>Its {@link #limits} hold with the default policy, while no page is pinned, no device has a buffer, and Java's
- * heap has room for the bytes of the pages.
+ * heap has room for the bytes and tags of the pages.
  */
 @API(status = API.Status.MAINTAINED, since = "5.0")
 public final class Manager implements ExtendedMemory {
@@ -104,7 +104,7 @@ public final class Manager implements ExtendedMemory {
             Function<Kernel, Steps> newSteps,
             Thresholds thresholds) {
         this.config = config;
-        claim = policy.claim();
+        claim = Objects.requireNonNull(policy.claim(), "claim");
         DesignFit.require(design, config, claim);
         Tuning tuning = new Tuning(/* slotCache= */ false, /* syncDevice= */ true, claim);
         ArchHooks store = design instanceof ArchHooks own ? own : new MteSlab();

@@ -56,6 +56,7 @@ final class Mmu {
         long pte = walk(mm, va, /* write= */ true);
         touch(va, pte);
         if (PteCodec.isTagged(pte)) {
+            bytes.requireHeap();
             must(parts.steps.stg(mm, va, offsetOf(pointer) / GRANULE, Memory.tag(pointer)));
         }
     }
@@ -95,11 +96,15 @@ final class Mmu {
         forEachPage(pointer, tags.length, GRANULE, (va, granule, from, length) -> {
             long pte = walk(mm, va, /* write= */ true);
             touch(va, pte);
-            if (PteCodec.isTagged(pte) && length == GRANULES) {
+            if (!PteCodec.isTagged(pte)) {
+                return;
+            }
+            bytes.requireHeap();
+            if (length == GRANULES) {
                 must(parts.steps.setTags(mm, va, (_, index) -> tags[from + index] & 15));
                 return;
             }
-            for (int i = 0; PteCodec.isTagged(pte) && i < length; i++) {
+            for (int i = 0; i < length; i++) {
                 must(parts.steps.stg(mm, va, granule + i, tags[from + i] & 15));
             }
         });

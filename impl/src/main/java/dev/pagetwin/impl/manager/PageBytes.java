@@ -119,7 +119,12 @@ final class PageBytes {
     /** Gives the frame a buffer of its own, and returns that. */
     private int unshare(@PfnNo int frame, boolean keepsBytes) {
         int shared = bufferOfFrame[frame];
-        int own = firstFree == ZEROS ? newBuffer() : firstFree;
+        int own = firstFree == ZEROS ? bufferCount : firstFree;
+        boolean lacksChunk = own == references.length || chunkOf(own).length == 0;
+        if (thresholds.reach(Threshold.BYTE_CHUNK, lacksChunk)) {
+            addChunkOf(own);
+        }
+        bufferCount = Math.max(bufferCount, own + 1);
         firstFree = -references[own];
         buffersInUse++;
         references[own] = 1;
@@ -133,27 +138,48 @@ final class PageBytes {
         return own;
     }
 
-    private int newBuffer() {
-        if (thresholds.reach(Threshold.BYTE_CHUNK, startOf(bufferCount) == 0)) {
-            try {
-                addChunk();
-            } catch (OutOfMemoryError _) {
-                throw new Refused(Reason.NO_MEMORY, "Java's heap has no room for the bytes of another page");
+    private void addChunkOf(int buffer) {
+        requireHeap();
+        try {
+            if (buffer == references.length) {
+                byte[][] grown = new byte[2 * chunks.length][0];
+                System.arraycopy(chunks, 0, grown, 0, chunks.length);
+                references = Arrays.copyOf(references, 2 * buffer);
+                chunks = grown;
             }
+            chunks[buffer >> chunkShift] = new byte[PAGE << chunkShift];
+        } catch (OutOfMemoryError _) {
+            throw heapIsFull();
         }
-        return bufferCount++;
     }
 
-    /** May fail at any allocation, and then be called again. */
-    private void addChunk() {
-        HeapReserve.require();
-        if (bufferCount == references.length) {
-            byte[][] grown = new byte[2 * chunks.length][0];
-            System.arraycopy(chunks, 0, grown, 0, chunks.length);
-            references = Arrays.copyOf(references, 2 * bufferCount);
-            chunks = grown;
+    /** Ask before a step that may store tags. No step could go on after an {@link OutOfMemoryError}. */
+    boolean hasHeap() {
+        return HeapReserve.isHeld() || (dropIdleChunks() && HeapReserve.isHeld());
+    }
+
+    void requireHeap() {
+        if (!hasHeap()) {
+            throw heapIsFull();
         }
-        chunks[bufferCount >> chunkShift] = new byte[PAGE << chunkShift];
+    }
+
+    private static Refused heapIsFull() {
+        return new Refused(Reason.NO_MEMORY, "Java's heap has no room for the bytes or tags of another page");
+    }
+
+    /** Returns whether there was any. The first chunk has the zeros. */
+    private boolean dropIdleChunks() {
+        boolean hasDropped = false;
+        for (int chunk = 1; chunk < chunks.length; chunk++) {
+            if (chunks[chunk].length > 0
+                    && Arrays.stream(references, chunk << chunkShift, (chunk + 1) << chunkShift)
+                            .allMatch(count -> count <= 0)) {
+                chunks[chunk] = new byte[0];
+                hasDropped = true;
+            }
+        }
+        return hasDropped;
     }
 
     private byte[] chunkOf(int buffer) {

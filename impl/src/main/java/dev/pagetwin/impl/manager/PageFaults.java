@@ -138,12 +138,17 @@ final class PageFaults {
     }
 
     private @PfnNo int allocateOrRefuse(boolean tagged, @PfnNo int keep) {
+        parts.bytes.requireHeap();
         @PfnNo int frame = parts.allocator.allocate(/* order= */ 0, tagged);
         if (frame == Ids.NO_PFN) {
             frame = reclaimer.reclaimFor(() -> parts.allocator.allocate(/* order= */ 0, tagged), keep);
         }
         if (frame == Ids.NO_PFN) {
-            throw new Refused(Reason.NO_MEMORY, "no frame is free, and none can be swapped out");
+            parts.bytes.requireHeap();
+            throw new Refused(
+                    Reason.NO_MEMORY,
+                    "the policy finds no free frame, and no page can leave: each is pinned, has no slot,"
+                            + " or has tags that the design fails to save");
         }
         return frame;
     }
@@ -309,6 +314,9 @@ final class PageFaults {
             throw new Refused(
                     Reason.NO_MEMORY,
                     "the page cannot move to where it can have tags, since " + parts.rmap.describePinOf(frame));
+        }
+        if (parts.areAllBlocksBusy()) {
+            throw new Refused(Reason.NO_MEMORY, "each block of tag storage holds a pinned page");
         }
         boolean hasChanged = view.order(frame) > 0
                 ? migrator.split(view.head(frame))

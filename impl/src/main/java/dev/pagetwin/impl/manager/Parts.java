@@ -5,6 +5,7 @@ import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
+import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
 
 /** The state that a manager keeps beside the kernel's, and that follows what the kernel frees. */
 final class Parts implements FreeListener {
@@ -28,6 +29,9 @@ final class Parts implements FreeListener {
     int storageWithData;
     int storageWithTags;
 
+    /** For each block of tag storage that has any, its pinned frames. */
+    private final IntIntHashMap pinsOfBlock = new IntIntHashMap(0);
+
     private final long[] counts = new long[VmEvent.values().length];
 
     Parts(Config config, AllocationPolicy policy, KernelView view, Steps steps, boolean hasPteHooks) {
@@ -36,7 +40,10 @@ final class Parts implements FreeListener {
         this.steps = steps;
         this.hasPteHooks = hasPteHooks;
         frames = new FreeFrames(
-                config, view, policy.listsStorageAsCma(), (free, frame) -> policy.freed(free, Ids.pfn(frame)));
+                config,
+                view,
+                policy.listsStorageAsCma(),
+                (free, frame) -> FrameAllocator.tell(policy, free, Ids.pfn(frame)));
         allocator = new FrameAllocator(policy, frames);
         slots = Buddy.of(0, config.slots(), view.geometry());
         bytes = new PageBytes(
@@ -44,6 +51,20 @@ final class Parts implements FreeListener {
         rmap = new ReverseMap(view);
         reclaimable = new ReclaimableFolios(view);
         referenced = new boolean[config.allFrames()];
+    }
+
+    /** @param change 1 if the folio has got its first pin, and -1 if it has lost its last */
+    void countPinnedFolio(@PfnNo int head, int change) {
+        for (int frame = Math.max(head, config.frames()); frame < head + (1 << view.order(head)); frame++) {
+            int block = frames.blockOf(Ids.pfn(frame));
+            if (pinsOfBlock.addToValue(block, change) == 0) {
+                pinsOfBlock.removeKey(block);
+            }
+        }
+    }
+
+    boolean areAllBlocksBusy() {
+        return pinsOfBlock.size() * config.blockFrames() == config.storageFrames();
     }
 
     void count(VmEvent event, int times) {

@@ -36,7 +36,8 @@ final class Pins {
             }
             // A tagged page may have to move back for its tag storage, and would then move to and fro.
             if (moves > 0 || !evacuator.moveAway(frame, /* keep= */ frame, VmEvent.MIGRATION_FOR_PIN)) {
-                throw new Refused(Reason.NO_MEMORY, "page " + va + " finds no room in ordinary memory");
+                throw new Refused(
+                        Reason.NO_MEMORY, "page " + va + " cannot move to ordinary memory: " + Evacuator.WHY_NOT);
             }
             frame = mmu.frameToPin(mm, va);
         }
@@ -44,6 +45,7 @@ final class Pins {
         frame = view.pinnedPage(mm, va);
         if (view.pincount(frame) == 1) {
             cma.setPinned(view.head(frame), 1 << view.order(frame), /* isPinned= */ true);
+            parts.countPinnedFolio(view.head(frame), /* change= */ 1);
         }
     }
 
@@ -51,6 +53,7 @@ final class Pins {
         @PfnNo int head = view.head(view.pinnedPage(mm, va));
         if (view.pincount(head) == 1) {
             cma.setPinned(head, 1 << view.order(head), /* isPinned= */ false);
+            parts.countPinnedFolio(head, /* change= */ -1);
         }
         must(parts.steps.unpin(mm, va));
         parts.reclaimable.add(head);

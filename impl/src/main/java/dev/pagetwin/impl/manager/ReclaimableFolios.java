@@ -36,23 +36,28 @@ final class ReclaimableFolios {
         }
     }
 
-    /** The next head from {@code from} on, or else from frame 0 on, or else -1. */
+    /** The next head below {@code end}: from {@code from} on, or else from frame 0 on, or else -1. */
     @PfnNo
-    int next(int from, boolean hasFreeSlot) {
+    int next(int from, int end, boolean hasFreeSlot) {
         Bitmap listed = hasFreeSlot ? all : withoutNewSlot;
-        for (@PfnNo int frame = nextInCircle(listed, from); frame != Ids.NO_PFN; frame = nextInCircle(listed, frame)) {
+        @PfnNo int frame = nextInCircle(listed, from, end);
+        while (frame != Ids.NO_PFN) {
             boolean isMovable = !view.isFree(frame) && view.head(frame) == frame && view.pincount(frame) == 0;
             if (isMovable && (hasFreeSlot || view.folioSlot(frame) != Ids.NO_SLOT || isPartlyMapped(frame))) {
                 return frame;
             }
             listed.remove(frame);
+            frame = nextInCircle(listed, frame, end);
         }
         return Ids.NO_PFN;
     }
 
-    private static @PfnNo int nextInCircle(Bitmap listed, int from) {
+    private static @PfnNo int nextInCircle(Bitmap listed, int from, int end) {
         int frame = listed.next(from);
-        return Ids.pfn(frame == Bitmap.NONE ? listed.next(0) : frame);
+        if (frame == Bitmap.NONE || frame >= end) {
+            frame = listed.next(0);
+        }
+        return frame < end ? Ids.pfn(frame) : Ids.NO_PFN;
     }
 
     boolean isPartlyMapped(@PfnNo int head) {

@@ -20,13 +20,26 @@ final class Reclaimer {
     private final KernelView view;
     private final Steps steps;
     private final Migrator migrator;
-    private int hand;
+    private final Clock ofAll;
+    private final Clock ofOrdinary;
+
+    /** A hand that goes round the first so many frames. */
+    private static final class Clock {
+        final int frames;
+        int hand;
+
+        Clock(int frames) {
+            this.frames = frames;
+        }
+    }
 
     Reclaimer(Parts parts, Migrator migrator) {
         this.parts = parts;
         this.migrator = migrator;
         view = parts.view;
         steps = parts.steps;
+        ofAll = new Clock(parts.config.allFrames());
+        ofOrdinary = new Clock(parts.config.frames() - parts.config.cmaFrames());
     }
 
     /**
@@ -36,13 +49,23 @@ final class Reclaimer {
      */
     @PfnNo
     int reclaimFor(IntSupplier take, @PfnNo int keep) {
+        return reclaim(ofAll, take, keep);
+    }
+
+    /** Like {@link #reclaimFor}, but leaves CMA and tag storage alone. */
+    @PfnNo
+    int reclaimOrdinaryFor(IntSupplier take, @PfnNo int keep) {
+        return reclaim(ofOrdinary, take, keep);
+    }
+
+    private @PfnNo int reclaim(Clock clock, IntSupplier take, @PfnNo int keep) {
         parts.count(VmEvent.ALLOCATION_STALL, 1);
-        int frames = parts.referenced.length;
+        int frames = clock.frames;
         // A whole turn that changes nothing shows that nothing is left to reclaim.
         int passed = 0;
-        while (passed < frames) {
-            int from = (hand + passed) % frames;
-            @PfnNo int frame = parts.reclaimable.next(from, hasFreeSlot());
+        while (passed < frames && parts.bytes.hasHeap()) {
+            int from = (clock.hand + passed) % frames;
+            @PfnNo int frame = parts.reclaimable.next(from, frames, hasFreeSlot());
             passed += Math.floorMod(frame - from, frames) + 1;
             if (frame == Ids.NO_PFN || passed > frames) {
                 break;
@@ -50,7 +73,7 @@ final class Reclaimer {
             // Without a slot, the few pages that can still go get no second chance.
             boolean isSpared = hasFreeSlot() && testAndClearReferenced(frame);
             if (isSpared || shrink(frame, keep)) {
-                hand = (isSpared && !parts.hasPteHooks ? spareNeighboursOf(frame) : frame + 1) % frames;
+                clock.hand = (isSpared && !parts.hasPteHooks ? spareNeighboursOf(frame, frames) : frame + 1) % frames;
                 passed = 0;
                 int taken = isSpared ? Ids.NO_PFN : take.getAsInt();
                 if (taken != Ids.NO_PFN) {
@@ -62,14 +85,14 @@ final class Reclaimer {
     }
 
     /** Spares all the referenced pages right after a folio at once. Returns the first folio that is not among them. */
-    private int spareNeighboursOf(@PfnNo int head) {
+    private int spareNeighboursOf(@PfnNo int head, int frames) {
         boolean[] referenced = parts.referenced;
         int first = head + (1 << view.order(head));
         int end = first;
-        while (end < referenced.length && referenced[end]) {
+        while (end < frames && referenced[end]) {
             end++;
         }
-        if (end < referenced.length) {
+        if (end < frames) {
             end = view.head(Ids.pfn(end));
         }
         Arrays.fill(referenced, first, end, false);
@@ -121,7 +144,7 @@ final class Reclaimer {
             return;
         }
         for (@VpnNo int va = view.firstPopulated(mm, first, last);
-                va != Ids.NO_VPN;
+                va != Ids.NO_VPN && parts.bytes.hasHeap();
                 va = view.firstPopulated(mm, va + 1, last)) {
             long pte = view.rawPte(mm, va);
             @PfnNo int frame = PteCodec.pfn(pte);

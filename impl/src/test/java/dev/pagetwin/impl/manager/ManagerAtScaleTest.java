@@ -4,6 +4,7 @@ import static dev.pagetwin.spec.id.Prot.RW;
 import static dev.pagetwin.spec.memory.Memory.pointer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.spec.memory.Memory;
 import dev.pagetwin.spec.memory.Memory.Refused;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -102,8 +103,9 @@ class ManagerAtScaleTest {
 
         assertThat(process.inputReader().readAllLines())
                 .containsSequence(
-                        "NO_MEMORY: Java's heap has no room for the bytes of another page",
+                        "NO_MEMORY: Java's heap has no room for the bytes or tags of another page",
                         "the last two pages hold 1 and 0",
+                        "tags are refused too: true",
                         "after a munmap, it holds 2",
                         "in use: 0");
     }
@@ -114,7 +116,7 @@ class ManagerAtScaleTest {
         static void main() {
             int pages = 1 << 16;
             Manager manager = new Manager(Config.ofFrames(pages));
-            manager.mmap(0, 0, pages, RW, /* tagged= */ false);
+            manager.mmap(0, 0, pages, RW, /* tagged= */ true);
             int page = 0;
             try {
                 for (; ; page++) {
@@ -126,6 +128,15 @@ class ManagerAtScaleTest {
             long refusedByte = pointer(page, 0, 0);
             IO.println("the last two pages hold " + manager.load(0, pointer(page - 1, 0, 0)) + " and "
                     + manager.load(0, refusedByte));
+            manager.pageOut(0, 0, pages);
+            try {
+                byte[] tags = {1, 2};
+                for (int i = 0; i < pages; i++) {
+                    manager.stgRange(0, pointer(i, Memory.GRANULE, 0), tags);
+                }
+            } catch (Refused refused) {
+                IO.println("tags are refused too: " + refused.getMessage().contains("heap"));
+            }
             manager.munmap(0, 0, page);
             manager.store(0, refusedByte, (byte) 2);
             IO.println("after a munmap, it holds " + manager.load(0, refusedByte));

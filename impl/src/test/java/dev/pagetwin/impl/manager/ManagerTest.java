@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.impl.Tuning.Claim;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.arch.TagStorageEnv;
 import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.arch.mte.MteScrubbing;
@@ -22,6 +24,7 @@ import dev.pagetwin.spec.memory.Memory.Reason;
 import dev.pagetwin.spec.memory.Memory.Refused;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What the manager does beyond {@link Memory}, whose contract {@code checker/jqwik} tests. */
@@ -239,6 +242,73 @@ class ManagerTest {
     }
 
     @Test
+    void aRequestThatPinsMakeHopelessSwapsNothingOut() {
+        Manager withCma = new Manager(Config.ofFrames(64).withCma(60));
+        fill(withCma, 0, 32, /* tagged= */ false);
+        IntStream.range(0, 4).forEach(page -> withCma.pin(0, page, /* longTerm= */ true));
+        Manager lending = new Manager(LENDING);
+        fill(lending, 0, 32, /* tagged= */ false);
+        IntStream.range(0, 8).forEach(page -> lending.pin(0, page, /* longTerm= */ false));
+
+        assertRefused(Reason.NO_MEMORY, () -> withCma.pin(0, 4, /* longTerm= */ true));
+        assertThatThrownBy(() -> fill(lending, 40, 1, /* tagged= */ true))
+                .hasMessage("NO_MEMORY: each block of tag storage holds a pinned page");
+        assertThat(withCma.count(VmEvent.SWAP_OUT) + lending.count(VmEvent.SWAP_OUT))
+                .isZero();
+    }
+
+    @Test
+    void aDesignThatLeavesAPteFailsAndDoesNotHang() {
+        Manager manager = new Manager(Config.ofFrames(8).withLargeFolios(2, 4), new ClearsNothing());
+        fill(manager, 0, 1, /* tagged= */ false);
+
+        assertThatThrownBy(() -> manager.munmap(0, 0, 1))
+                .hasMessage("the design's getAndClear leaves the PTE of page 0");
+    }
+
+    private static final class ClearsNothing implements PageTableHooks {
+        private PageTableEnv env;
+
+        @Override
+        public void attach(PageTableEnv services) {
+            env = services;
+        }
+
+        @Override
+        public long get(int mm, int va) {
+            return env.read(mm, va);
+        }
+
+        @Override
+        public long getAndClear(int mm, int va) {
+            return get(mm, va);
+        }
+
+        @Override
+        public void set(int mm, int va, long pte) {
+            env.write(mm, va, pte);
+        }
+    }
+
+    @Test
+    void aPolicyMustNotTakeTheFrameThatItHearsOf() {
+        Manager manager = new Manager(LENDING, new AllocationPolicy() {
+            @Override
+            public int allocate(FreeFrames free, int order, boolean tagged) {
+                return free.takeOutsideStorage(order);
+            }
+
+            @Override
+            public void freed(FreeFrames free, int frame) {
+                free.takeAt(frame, 0);
+            }
+        });
+        fill(manager, 0, 1, /* tagged= */ false);
+
+        assertThatThrownBy(() -> manager.munmap(0, 0, 1)).isInstanceOf(BadPolicy.class);
+    }
+
+    @Test
     void aReadOfAnUntouchedPageTakesNoFrame() {
         Manager manager = new Manager(Config.ofFrames(2).withProcesses(2, 100).withSwap(0));
         manager.mmap(0, 0, 100, RW, /* tagged= */ true);
@@ -282,6 +352,9 @@ class ManagerTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Manager(Config.ofFrames(8), new TakesNoBlock()))
                 .withMessageContaining("TakesNoBlock has TagStorageHooks, which need a Config that lends");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new Manager(LENDING, new ClearsNothing()))
+                .withMessageContaining("ClearsNothing has PageTableHooks, which need a Config with contpte");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Manager(LENDING, new MteScrubbing()))
                 .withMessageContaining("MteScrubbing scrubs tags");

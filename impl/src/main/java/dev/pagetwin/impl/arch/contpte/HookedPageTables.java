@@ -46,6 +46,7 @@ public final class HookedPageTables extends ContpteUnderTest {
         long pte = words()[at(mm, va)];
         if (PteCodec.isMapped(pte)) {
             pte = design.getAndClear(mm, va);
+            requireCleared("getAndClear", mm, va, /* count= */ 1);
         } else {
             design.set(mm, va, PteCodec.NONE);
         }
@@ -72,8 +73,18 @@ public final class HookedPageTables extends ContpteUnderTest {
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
         long pte = design.getAndClearAll(mm, va, count);
+        requireCleared("getAndClearAll", mm, va, count);
         reportFlush(mm, va, count);
         return PteCodec.canonical(pte);
+    }
+
+    /** The checker compares the PTEs with the specification's. A manager would zap the same one for ever. */
+    private void requireCleared(String hook, int mm, int va, int count) {
+        for (int i = va; i < va + count && frames.freeListener() != null; i++) {
+            if (words()[at(mm, i)] != PteCodec.NONE) {
+                throw new IllegalStateException("the design's " + hook + " leaves the PTE of page " + i);
+            }
+        }
     }
 
     @Override
