@@ -8,8 +8,7 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel services that a <em>design</em> may call. A design is an implementation of {@link ArchHooks}, the
- * architecture's code for memory tags. A page has one 4-bit tag for each <em>granule</em> of 16 bytes. In a
+ * Kernel services for {@link ArchHooks}. A page has one 4-bit tag for each <em>granule</em> of 16 bytes. In a
  * <em>packed</em> array, each byte holds two tags.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")

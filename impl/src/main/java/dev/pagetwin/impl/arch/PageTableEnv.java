@@ -4,10 +4,8 @@ import dev.pagetwin.spec.id.PfnNo;
 import org.apiguardian.api.API;
 
 /**
- * The kernel services that a <em>design</em> may call. A design is an implementation of {@link PageTableHooks}, arm64's
- * contpte code. That code <em>folds</em> an aligned block of PTEs by setting {@code PTE_CONT} in them, so that they
- * share one TLB entry, and <em>unfolds</em> the block by clearing the bit. {@code mm} is the number of an address
- * space, and {@code va} a virtual page number.
+ * Kernel services for {@link PageTableHooks}. {@code mm} is the number of an address space, and {@code va} a virtual
+ * page number.
  */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface PageTableEnv {

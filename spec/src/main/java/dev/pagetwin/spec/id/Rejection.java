@@ -111,7 +111,7 @@ public enum Rejection {
     NOT_WAITING("the PTE does not wait for tag storage"),
 
     // A step that injects a failure.
-    CANNOT_FAIL("this site cannot fail in this way, in this profile or state");
+    CANNOT_FAIL("the step cannot fail in this way, with these settings or in this state");
 
     private final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
     private final String description;

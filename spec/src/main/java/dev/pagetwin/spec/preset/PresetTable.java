@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
  * <p>{@code on} enables kernel paths. {@code off} disables single operations or argument values.
  *
  * <p>There are three other kinds of line. {@code group} gives a name, such as SWAPOFF above, to a list of operations.
- * {@code alias} gives an old name of a preset. {@code twins} names enlarged copies of presets, which {@link Widening}
+ * {@code alias} gives an old name of a preset. {@code widen} names enlarged copies of presets, which {@link Widening}
  * derives.
  */
 final class PresetTable {
@@ -99,9 +99,9 @@ final class PresetTable {
         } else if (line.startsWith("alias ")) {
             String[] words = SPACES.split(line);
             aliases.put(words[1], words[2]); // alias OLD NEW
-        } else if (line.startsWith("twins ")) {
+        } else if (line.startsWith("widen ")) {
             String[] words = SPACES.split(line, 3);
-            // The line is "twins PREFIX NAME, NAME...". Each name gets the prefix, such as wide-3mms-.
+            // The line is "widen PREFIX NAME, NAME...". Each name gets the prefix, such as wide-3mms-.
             for (String original : words[2].split(", ")) {
                 widenedNames.add(words[1] + original);
             }

@@ -18,9 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The rules that make a preset slightly larger. Most presets have one swap slot and at most two processes, and so
  * cannot show a bug that needs more.
  *
- * <p>The larger preset is called a twin; it has nothing to do with the class {@code Twin}. It allows every step that
+ * <p>The wide preset allows every step that
  * the original allows. Its name is the original's with a prefix, as in {@code wide-3mms-swap+fork}. Each rule has a
- * goal: a state that only the twin can reach. A search of the twin must find such a state.
+ * goal: a state that only it can reach. Its search must find such a state.
  */
 public enum Widening {
     /** For a preset that swaps and has one swap slot: adds a second slot, and a second page to fill it. */
@@ -29,11 +29,11 @@ public enum Widening {
     /** For a preset with two processes: adds a third process. */
     THREE_MMS("wide-3mms-", "three live processes");
 
-    /** The name of the group of twins that are searched exhaustively. */
+    /** The name of the group of wide presets that are searched exhaustively. */
     public static final String FAMILY = "wide";
 
     /**
-     * The kernel paths that may work on the second page, if a twin gets one. These paths fault a page in, migrate it,
+     * The kernel paths that may work on the second page, if there is one. These paths fault a page in, migrate it,
      * and swap it out and in. Other paths may not name the second address, since two pages with every operation would
      * square the number of states. The exception is mprotect, if mmap cannot make a tagged VMA.
      */
@@ -57,18 +57,18 @@ public enum Widening {
         return null;
     }
 
-    /** The name of a twin's original preset; any other name stands for itself. */
+    /** The name of a wide preset's original; any other name stands for itself. */
     static String originalName(String presetName) {
         Widening widening = in(presetName);
         return widening == null ? presetName : presetName.substring(widening.prefix.length());
     }
 
-    /** What a search of a twin must reach, such as "three live processes". */
+    /** What a search of a wide preset must reach, such as "three live processes". */
     public String goal() {
         return goal;
     }
 
-    /** The twin of a preset, or null if this rule does not apply to the preset. */
+    /** The wide version of a preset, or null if this rule does not apply to the preset. */
     @Nullable
     Preset enlarge(Preset original) {
         if (!appliesTo(original)) {
@@ -102,7 +102,7 @@ public enum Widening {
     }
 
     /**
-     * The argument values to disable when a twin gains a second page, at the address {@code v1}. No range may cover
+     * The argument values to disable when a preset gains a second page, at the address {@code v1}. No range may cover
      * both pages ({@code len=2}). An operation that the second page does not need may not use its address
      * ({@code va=v1}).
      */

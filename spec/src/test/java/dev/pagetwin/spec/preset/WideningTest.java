@@ -14,18 +14,18 @@ class WideningTest {
     }
 
     @Test
-    void eachTwinHasEveryStepOfItsOriginal() {
-        List<Preset> twins = Presets.presetOrFamily("wide");
-        assertThat(twins).hasSizeGreaterThanOrEqualTo(50).doesNotHaveDuplicates();
-        for (Preset twin : twins) {
-            Preset original = Presets.get(Widening.originalName(twin.name()));
-            assertThat(steps(twin)).as(twin.name()).containsAll(steps(original));
-            assertThat(twin.features()).isEqualTo(original.features());
+    void eachWidePresetHasEveryStepOfItsOriginal() {
+        List<Preset> family = Presets.presetOrFamily("wide");
+        assertThat(family).hasSizeGreaterThanOrEqualTo(50).doesNotHaveDuplicates();
+        for (Preset wide : family) {
+            Preset original = Presets.get(Widening.originalName(wide.name()));
+            assertThat(steps(wide)).as(wide.name()).containsAll(steps(original));
+            assertThat(wide.features()).isEqualTo(original.features());
         }
     }
 
     @Test
-    void noDefaultHasATwin() {
+    void noDefaultHasAWidePreset() {
         assertThat(Presets.exhaustible()).allMatch(preset -> preset.widening() == null);
         assertThat(Presets.forRandomTests()).allMatch(preset -> preset.widening() == null);
     }
@@ -38,7 +38,7 @@ class WideningTest {
     }
 
     @Test
-    void aTwinTakesFeaturesInAnyOrderAndARelease() {
+    void aWidePresetTakesFeaturesInAnyOrderAndARelease() {
         assertThat(Presets.get("wide-3mms-zap+fork").name()).isEqualTo("wide-3mms-fork+zap");
         assertThat(Presets.get("wide-3mms-fork+zap@linux-7.3").widening()).isEqualTo(Widening.THREE_MMS);
     }
@@ -53,7 +53,7 @@ class WideningTest {
                 "wide-3mms-wide-2slots-swap+fork",
                 "wide-3mms-"
             })
-    void thereIsNoTwinWhereTheRuleDoesNotApply(String name) {
+    void thereIsNoWidePresetWhereTheRuleDoesNotApply(String name) {
         assertThat(Presets.presetOrFamily(name)).isEmpty();
     }
 }

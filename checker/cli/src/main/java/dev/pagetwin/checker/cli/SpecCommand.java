@@ -27,8 +27,8 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
         name = "spec",
         header = "Write the specification as HTML, with state diagrams.",
-        description = "Each arrow opens its rules, kernel functions and shortest traces, and each invariant a "
-                + "counterexample. The pages need no server or network.",
+        description = "Each arrow of a diagram links to its operations, kernel functions and examples. Each "
+                + "invariant links to a counterexample. The pages need no server or network.",
         footer = {"", "Example:", "  pagetwin spec site"})
 final class SpecCommand extends Command {
     private static final String ARROWS =
@@ -42,7 +42,7 @@ final class SpecCommand extends Command {
 
     @Option(
             names = "--search",
-            description = "Like --update, but first search for the arrows again. Takes a minute or more.")
+            description = "Like --update, but first search the model for the diagrams' arrows. Takes a minute or more.")
     private boolean search;
 
     /**

@@ -257,7 +257,7 @@ class ExploreCommandTest {
     void aWiderTwinSaysWhatItHasReached() {
         assertThat(CliRun.of("explore", "--preset=wide-2slots-zap+adi").words())
                 .contains("it reached two pages in swap at once");
-        assertThat(CliRun.of("explore", "--preset=wide-3mms-swap+zap").err()).contains("expected the twin of a preset");
+        assertThat(CliRun.of("explore", "--preset=wide-3mms-swap+zap").err()).contains("expected wide-2slots- before");
     }
 
     @Test

@@ -87,6 +87,6 @@ public record TargetReplay(
         if (Counterexample.stepsOf(onReference).equals(cex.steps())) {
             return "the design's choices give the steps other results";
         }
-        return bounds.equals(cex.bounds()) ? STALE : "the steps need a swap profile that the design does not have";
+        return bounds.equals(cex.bounds()) ? STALE : "the steps need swap settings that the design does not support";
     }
 }

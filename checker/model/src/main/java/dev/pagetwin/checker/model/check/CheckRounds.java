@@ -258,7 +258,7 @@ final class CheckRounds {
             return ShrunkFailure.ofSuite(failure, schedule.compare(), context);
         }
         manager.runUpTo(SuiteCheck.earlyShare(share, isLastTurn), progress);
-        progress.at("testing the suite", 1, 1);
+        progress.at("testing the implementation", 1, 1);
         return null;
     }
 

@@ -53,7 +53,7 @@ public final class CoreCheck {
         List<CoreSearch> searches = new ArrayList<>();
         long states = 0;
         for (SizedCore core : cores) {
-            context.progress().at("searching " + core.core(), searches.size(), totalSearches);
+            context.progress().at("checking every state of " + core.core(), searches.size(), totalSearches);
             CoreExplorer.Outcome outcome = CoreExplorer.explore(core, context.stop());
             searches.add(describeSearch(core, outcome));
             if (!outcome.exhausted()) {
@@ -65,7 +65,7 @@ public final class CoreCheck {
         Options options = Options.defaults().withWorkers(threads).withStop(context.stop());
         long transitions = 0;
         for (TieModel model : ties) {
-            context.progress().at("tying a core to " + model.name(), searches.size(), totalSearches);
+            context.progress().at("checking every step of " + model.name(), searches.size(), totalSearches);
             SearchResult result = new Search(model, options).run();
             searches.add(describeSearch(model, result));
             if (result.status() != SearchResult.Status.EXHAUSTED) {

@@ -172,7 +172,8 @@ final class SuiteCheck {
             case BULK_CALLS -> "calls on many pages";
             case FAST_LOOPS -> "optimised loops";
             case SNAPSHOTS -> "snapshots";
-            case BULK_SEARCH -> "each bulk call in each state";
+            case BULK_SEARCH -> "calls on ranges in each state";
+            case TINY_THRESHOLDS -> "overflows of tiny counters";
             case REAL_THRESHOLDS -> "large machines";
             default -> part.text();
         };

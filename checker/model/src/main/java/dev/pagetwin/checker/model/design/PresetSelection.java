@@ -31,8 +31,8 @@ public final class PresetSelection {
         }
         if (namesWidenedPreset) {
             throw new BadInput(
-                    optionName + ": found '" + name + "', expected the twin of a preset that swaps to one slot "
-                            + "or forks once; see pagetwin list presets");
+                    optionName + ": found '" + name + "', expected wide-2slots- before a preset with one swap slot, "
+                            + "or wide-3mms- before one that forks once; see pagetwin list presets");
         }
         throw BadInput.unknown(optionName, name, "a preset", Presets.names(), "list presets");
     }

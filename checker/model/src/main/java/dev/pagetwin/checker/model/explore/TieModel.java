@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * core, and that each state keeps the core's invariants.
  */
 public abstract class TieModel implements Model {
-    static final String CORE_MISMATCH_MESSAGE = "does not follow the core";
+    static final String CORE_MISMATCH_MESSAGE = "differs from its short specification";
 
     private static final int CACHED_STATES = 1 << 18;
 

@@ -136,7 +136,7 @@ public final class CexFacts {
                 Phrases.count(bounds.tags(), "tag value"),
                 Phrases.count(bounds.data(), "data value"));
         fields.put("machine", sizes + describeSharedFile(bounds) + contpte + " (preset " + preset + ")");
-        fields.put("profile", describeProfile(bounds.profile()));
+        fields.put("settings", describeProfile(bounds.profile()));
         return fields;
     }
 

@@ -235,7 +235,7 @@ public record CheckReport(
             parts.put("thresholds", optimised.describeReach());
         }
         if (!core.summary().isEmpty()) {
-            parts.put("the cores", core.summary());
+            parts.put("short specs", core.summary());
         }
         List<String> perhapsRuledOut = unreached().operationsPerhapsRuledOut();
         if (!perhapsRuledOut.isEmpty()) {

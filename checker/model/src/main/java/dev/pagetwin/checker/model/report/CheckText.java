@@ -44,7 +44,7 @@ public final class CheckText {
         }
         scope.add(Heading.NOT_TESTED, ScopeSummary.LINUX_ITSELF_NOT_TESTED);
         if (report.suiteText() != null && report.core().searches().isEmpty()) {
-            scope.add(Heading.NOT_TESTED, "the cores, and part of the implementation's suite");
+            scope.add(Heading.NOT_TESTED, "parts of the implementation, and the short specifications");
         }
         if (!replayed.ranOnChosenDesign() && report.optimised().managerChains() == 0) {
             scope.add(Heading.NOT_TESTED, "the manager");

@@ -305,6 +305,6 @@ public final class Twin {
 
     @Override
     public String toString() {
-        return "the twin after " + Phrases.count(ops.size(), "step");
+        return "both models after " + Phrases.count(ops.size(), "step");
     }
 }

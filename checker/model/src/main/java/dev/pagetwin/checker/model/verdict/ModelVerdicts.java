@@ -32,21 +32,21 @@ import java.util.List;
  */
 public final class ModelVerdicts {
     static final List<VerdictRow> ROWS = List.of(
-            always(Diverged.class).then(FAIL, "The design has left the specification."),
+            always(Diverged.class).then(FAIL, "The design differs from the specification."),
             always(KnownFailure.class).thenKnown("A baseline or the unpatched file has it too."),
             when(Agreed.class, "a line has another result than it expects", steps -> steps.wrongResult() != null)
-                    .then(FAIL, "The file makes a claim."),
+                    .then(FAIL, "The file's `= RESULT` is wrong."),
             when(
                             Agreed.class,
                             "a line has no effect",
                             steps -> !steps.withoutEffect().isEmpty())
                     .then(INCONCLUSIVE, "The file may not test what it means to."),
             otherwise(Agreed.class).then(PASS, "The steps and their cleanup have passed."),
-            always(Inapplicable.class).then(SKIP, "The report names the obstacle."),
+            always(Inapplicable.class).then(SKIP, "The report says why the file cannot run."),
             always(UnusableFile.class).then(INCONCLUSIVE, "The other files still run, and the exit code is 2."),
             when(RecordedFailure.class, "it reproduces", RecordedFailure::reproduces)
                     .then(REPRODUCED, "The checker still finds this seeded bug."),
-            otherwise(RecordedFailure.class).then(FAIL, "The file is no counterexample for its bug."),
+            otherwise(RecordedFailure.class).then(FAIL, "The file does not show its bug."),
             when(Shrunk.class, "it has finished", Shrunk::finished).then(PASS, "The file is as short as it says."),
             otherwise(Shrunk.class).then(INCONCLUSIVE, "A shorter file may exist."),
             when(RandomRuns.class, "a step has run", runs -> runs.steps() > 0)
@@ -55,9 +55,9 @@ public final class ModelVerdicts {
             when(Explored.class, "there is no gap", search -> search.gaps().isEmpty())
                     .then(PASS, "Every state has passed, and can make progress."),
             otherwise(Explored.class)
-                    .then(INCONCLUSIVE, "The preset was not exhausted, or did not reach what it is for."),
+                    .then(INCONCLUSIVE, "The preset was not exhausted, or a case that it must reach never ran."),
             when(CoreSearch.class, "it has a trace", search -> !search.trace().isEmpty())
-                    .then(FAIL, "A core breaks its invariant, or an operation leaves a core."),
+                    .then(FAIL, "A short specification breaks its invariant, or the model differs from it."),
             when(CoreSearch.class, "it is exhausted", CoreSearch::exhausted)
                     .then(PASS, "Every state and transition has passed."),
             otherwise(CoreSearch.class).then(INCONCLUSIVE, "The search was interrupted, or ran out of memory."),

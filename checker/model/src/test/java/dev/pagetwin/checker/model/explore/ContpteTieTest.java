@@ -90,7 +90,8 @@ class ContpteTieTest {
             })
     void aSeededBugLeavesTheCore(String id) {
         SeededBug bug = SeededBugs.named(id);
-        assertThat(search(bug, Presets.get(bug.preset())).message()).contains("does not follow the core at step");
+        assertThat(search(bug, Presets.get(bug.preset())).message())
+                .contains("differs from its short specification at step");
     }
 
     @Test
@@ -99,7 +100,7 @@ class ContpteTieTest {
         SeededBug bug = SeededBugs.named("convert-not-atomic");
         Preset preset = Presets.get(bug.preset());
         CoreSearch raced = search(bug, preset);
-        assertThat(raced.message()).contains("does not follow the core at step");
+        assertThat(raced.message()).contains("differs from its short specification at step");
         assertThat(raced.trace()).last().asString().contains("race=store:");
         assertThat(search(bug, preset.withoutRaces()).exhausted()).isTrue();
     }

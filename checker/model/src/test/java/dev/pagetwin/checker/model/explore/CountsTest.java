@@ -84,7 +84,7 @@ class CountsTest {
         assertThat(explored.statesWithFeaturesTogether())
                 .as("states in which the features meet")
                 .isEqualTo(row.together());
-        if (row.isWiderTwin()) {
+        if (row.isWide()) {
             assertThat(explored.statesMeetingWideningGoal())
                     .as("states with two pages in swap, or with three processes")
                     .isPositive();

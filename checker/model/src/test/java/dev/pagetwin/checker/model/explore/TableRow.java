@@ -39,13 +39,13 @@ record TableRow(String preset, String bounds, long states, long transitions, int
                 cells[6]);
     }
 
-    boolean isWiderTwin() {
+    boolean isWide() {
         return Widening.in(preset) != null;
     }
 
     /** The share that model-checking.md states. */
     boolean runsInCi() {
-        if (isWiderTwin()) {
+        if (isWide()) {
             return states <= 3_000;
         }
         return states <= (Features.namedInPreset(preset).size() == 2 ? 20_000 : 5_000);

@@ -79,7 +79,7 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
         } catch (Error e) {
             throw e;
         } catch (Throwable e) {
-            throw new IllegalStateException("the core's step " + this + " has thrown", e);
+            throw new IllegalStateException("the step " + this + " has thrown", e);
         }
     }
 

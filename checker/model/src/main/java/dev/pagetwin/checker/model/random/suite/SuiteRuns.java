@@ -53,7 +53,12 @@ final class SuiteRuns {
     }
 
     static Preset presetWithAllOperations(String name, Bounds bounds) {
-        return new Preset(name, "a machine of the suite", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
+        return new Preset(
+                name,
+                "a machine for tests of the implementation",
+                bounds,
+                Preset.OPTIONAL_PATHS,
+                /* disabled= */ Set.of());
     }
 
     void addFirstRuns(RunSchedule schedule, int count) {

@@ -117,7 +117,7 @@ public class CoreMistakesTest {
     @MethodSource("mistakes")
     void aMistakeInAnOperationFails(String file, String text, String mistake, String preset) throws Exception {
         assertThat(searchWith(file, Pattern.quote(text), mistake, preset))
-                .containsPattern("(does not follow the core|throws .*) at step");
+                .containsPattern("(differs from its short specification|throws .*) at step");
     }
 
     private String searchWith(String file, String regex, String mistake, String preset) throws Exception {
