@@ -56,7 +56,7 @@ class ManagerTest {
     }
 
     @Test
-    void theReadmesExample() {
+    void aChildSwapsInThePageWithItsTag() {
         Config config = Config.ofFrames(1024).withLargeFolios(4, 16).withLentTagStorage(32, 1);
         Memory memory = new Manager(config);
         long pointer = Memory.pointer(3, 0, 7);

@@ -41,9 +41,7 @@ class ReadmeTest {
                 "README.md",
                 Files.readString(ROOT.resolve("spec/src/main/java/dev/pagetwin/spec/core/TaggedSwap.java"))
                         + Files.readString(ROOT.resolve(
-                                "checker/jqwik/src/test/java/dev/pagetwin/checker/jqwik/ImplementationTest.java"))
-                        + Files.readString(
-                                ROOT.resolve("impl/src/test/java/dev/pagetwin/impl/manager/ManagerTest.java")));
+                                "checker/jqwik/src/test/java/dev/pagetwin/checker/jqwik/ImplementationTest.java")));
     }
 
     @Test
