@@ -5,7 +5,7 @@
 
   <groupId>dev.pagetwin</groupId>
   <artifactId>pagetwin</artifactId>
-  <version>5.0.0</version>
+  <version>5.1.0</version>
   <packaging>pom</packaging>
 
   <name>pagetwin</name>

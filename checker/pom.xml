@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.pagetwin</groupId>
     <artifactId>pagetwin</artifactId>
-    <version>5.0.0</version>
+    <version>5.1.0</version>
   </parent>
 
   <artifactId>pagetwin-checker</artifactId>

@@ -10,7 +10,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
-    <pagetwin.version>5.0.0</pagetwin.version>
+    <pagetwin.version>5.1.0</pagetwin.version>
     <!-- The directory "repository" of the release archive. If you move this project, give its file: URL. -->
     <pagetwin.repository>${project.baseUri}../../repository</pagetwin.repository>
   </properties>
