@@ -4,7 +4,7 @@
 # Each round times the peers at the first size, and then both processes. The peers are fork and munmap on this Linux in
 # 4K pages, and zeroing and copying in Java: of pages, and for ranges of one MiB at a time. "ratio" is the first size
 # over its peer, and "growth" the second size over the first.
-# Two more tables have the nanoseconds of each Workload, whatever the sizes: half full beside nearly full, and small
+# Two more tables have the nanoseconds of each CostCase, whatever the sizes: half full beside nearly full, and small
 # beside ten times as large. Each figure is the median of seven rounds, after two to warm up.
 set -euo pipefail
 bench=$(dirname "$0")

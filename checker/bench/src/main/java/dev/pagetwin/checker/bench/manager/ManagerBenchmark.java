@@ -88,27 +88,27 @@ public final class ManagerBenchmark {
         for (Machine machine : Machine.values()) {
             print(machine, benchmark.measure(machine));
         }
-        System.out.printf("%n%-12s %-16s %9s %9s %6s%n", "machine", "workload", "50 % full", "99.9 %", "ratio");
-        for (Workload workload : List.of(Workload.REFILL, Workload.SWAP_IN)) {
-            compare(workload, /* firstSize= */ TIMES_AS_LARGE * workload.size, Workload.HALF_FULL);
+        System.out.printf("%n%-12s %-16s %9s %9s %6s%n", "machine", "case", "50 % full", "99.9 %", "ratio");
+        for (CostCase costCase : List.of(CostCase.REFILL, CostCase.SWAP_IN)) {
+            compare(costCase, /* firstSize= */ TIMES_AS_LARGE * costCase.size, CostCase.HALF_FULL);
         }
-        System.out.printf("%n%-12s %-16s %9s %9s %6s%n", "machine", "workload", "small", "10 times", "growth");
-        for (Workload workload : Workload.values()) {
-            compare(workload, workload.size, Workload.NEARLY_FULL);
+        System.out.printf("%n%-12s %-16s %9s %9s %6s%n", "machine", "case", "small", "10 times", "growth");
+        for (CostCase costCase : CostCase.values()) {
+            compare(costCase, costCase.size, CostCase.NEARLY_FULL);
         }
     }
 
-    /** Times the workload as given, and then large and nearly full. */
-    private static void compare(Workload workload, int firstSize, double firstShare) {
+    /** Times the costCase as given, and then large and nearly full. */
+    private static void compare(CostCase costCase, int firstSize, double firstShare) {
         record Pair(double first, double second) {}
         for (Machine machine : Machine.values()) {
             // A run has few calls, so the JIT compiler needs many runs.
             for (int i = 0; i < WARM_UP_RUNS; i++) {
-                workload.nanos(machine, workload.size, Workload.NEARLY_FULL);
+                costCase.nanos(machine, costCase.size, CostCase.NEARLY_FULL);
             }
             List<Pair> rounds = Stream.generate(() -> new Pair(
-                            workload.nanos(machine, firstSize, firstShare),
-                            workload.nanos(machine, TIMES_AS_LARGE * workload.size, Workload.NEARLY_FULL)))
+                            costCase.nanos(machine, firstSize, firstShare),
+                            costCase.nanos(machine, TIMES_AS_LARGE * costCase.size, CostCase.NEARLY_FULL)))
                     .limit(WARM_UP_ROUNDS + ROUNDS)
                     .toList()
                     .subList(WARM_UP_ROUNDS, WARM_UP_ROUNDS + ROUNDS);
@@ -116,7 +116,7 @@ public final class ManagerBenchmark {
                     Locale.ROOT,
                     "%-12s %-16s %9.0f %9.0f %6.2f%n",
                     text(machine),
-                    text(workload),
+                    text(costCase),
                     median(rounds, Pair::first),
                     median(rounds, Pair::second),
                     median(rounds, pair -> pair.second / pair.first));

@@ -12,7 +12,7 @@ import java.util.Random;
 import java.util.function.IntConsumer;
 
 /** Calls whose cost could grow with the machine, the possible processes, or the memory in use. */
-enum Workload {
+enum CostCase {
     /** Without swap, a page is dropped and written again. */
     REFILL(25_000),
     /** RAM is full, and a process and its child read pages that are mostly in swap. */
@@ -40,7 +40,7 @@ enum Workload {
     /** The frames, processes or buffers of a small run. */
     final int size;
 
-    Workload(int size) {
+    CostCase(int size) {
         this.size = size;
     }
 
