@@ -19,7 +19,9 @@ public final class Suggestion {
         String closest = null;
         int distanceToBeat = Math.max(2, word.length() / 2) + 1;
         for (String name : names) {
-            int distance = editDistance(word, name);
+            // The word is input of any length, and the table has a row for each of its characters.
+            boolean isTooLong = word.length() - name.length() >= distanceToBeat;
+            int distance = isTooLong ? distanceToBeat : editDistance(word, name);
             if (distance < distanceToBeat) {
                 distanceToBeat = distance;
                 closest = name;
@@ -38,21 +40,22 @@ public final class Suggestion {
                 .orElse(null);
     }
 
-    /** The Levenshtein distance, computed with one row of the usual table. */
+    /** The optimal string alignment distance: as Levenshtein's, but a swap of two neighbours is one edit. */
     private static int editDistance(String a, String b) {
-        int[] row = new int[b.length() + 1];
-        for (int j = 0; j <= b.length(); j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= a.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= b.length(); j++) {
-                int replaced = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
+        int[][] distance = new int[a.length() + 1][b.length() + 1];
+        for (int i = 0; i <= a.length(); i++) {
+            for (int j = 0; j <= b.length(); j++) {
+                if (i == 0 || j == 0) {
+                    distance[i][j] = i + j;
+                    continue;
+                }
+                int replaced = distance[i - 1][j - 1] + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
+                int best = Math.min(replaced, Math.min(distance[i - 1][j], distance[i][j - 1]) + 1);
+                boolean isSwap =
+                        i > 1 && j > 1 && a.charAt(i - 1) == b.charAt(j - 2) && a.charAt(i - 2) == b.charAt(j - 1);
+                distance[i][j] = isSwap ? Math.min(best, distance[i - 2][j - 2] + 1) : best;
             }
         }
-        return row[b.length()];
+        return distance[a.length()][b.length()];
     }
 }

@@ -34,7 +34,7 @@ public final class LineResults {
     private static final Set<Class<? extends Op>> MAY_HAVE_NOTHING_TO_DO = Set.of(
             Munmap.class, Mprotect.class, Mremap.class, Mlock.class, Munlock.class, Punch.class, Ptrace.Poke.class);
 
-    private final List<String> linesWithoutEffect = new ArrayList<>();
+    private final Map<Integer, String> noEffectByLine = new TreeMap<>();
     private final List<String> linesWithErrno = new ArrayList<>();
     private final NavigableMap<Integer, Integer> stepsAfterLine = new TreeMap<>();
     private @Nullable WrongResult wrongResult;
@@ -59,7 +59,8 @@ public final class LineResults {
             linesWithErrno.add(subject + " " + result.text());
         } else if (mayBeIgnored(step) && isUnchanged(before, after)) {
             boolean pageout = op instanceof Madvise madvise && madvise.advice() == Advice.PAGEOUT;
-            linesWithoutEffect.add(subject + " changes nothing" + (pageout ? " (to swap, use the reclaim steps)" : ""));
+            String advice = pageout ? " (to swap, use the reclaim steps)" : "";
+            noEffectByLine.put(step.line(), step.kind() + " changes nothing" + advice);
         }
     }
 
@@ -101,7 +102,14 @@ public final class LineResults {
     }
 
     public List<String> linesWithoutEffect() {
-        return linesWithoutEffect;
+        return noEffectByLine.entrySet().stream()
+                .map(entry -> "line " + entry.getKey() + ": " + entry.getValue())
+                .toList();
+    }
+
+    /** Null unless this is one of the {@link #linesWithoutEffect}. */
+    public @Nullable String noEffectOf(int line) {
+        return noEffectByLine.get(line);
     }
 
     public List<String> linesWithErrno() {

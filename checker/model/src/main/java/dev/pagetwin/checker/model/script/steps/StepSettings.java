@@ -13,8 +13,10 @@ import dev.pagetwin.spec.op.swap.FlushSlot;
 import dev.pagetwin.spec.preset.LinuxRelease;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Presets;
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +73,63 @@ final class StepSettings {
 
     /** What the file omits comes from the preset. Without one, the sizes are inferred from the steps. */
     Bounds bounds(List<WrittenLine> lines) throws CexException {
-        return boundsWithDefaults(defaultValues(lines));
+        Map<String, String> defaults = defaultValues(lines);
+        try {
+            return boundsWithDefaults(defaults);
+        } catch (CexException refused) {
+            throw atLastLineOfConflict(refused, lines);
+        }
+    }
+
+    /** The parser refuses {@code order=2} if a later line has {@code pages=1}, but that line has made the conflict. */
+    private CexException atLastLineOfConflict(CexException refused, List<WrittenLine> lines) {
+        int culprit = givenValues()
+                .map(given -> lineOf(given.getValue()))
+                .distinct()
+                .filter(line -> isValidWithout(line, lines))
+                .max(Comparator.naturalOrder())
+                .orElse(refused.line());
+        if (culprit == refused.line()) {
+            return refused;
+        }
+        String other = givenValues()
+                .filter(given -> isPlaceOf(refused, given.getValue()))
+                .map(given -> given.getKey() + "=" + given.getValue().text() + " in line " + refused.line())
+                .findFirst()
+                .orElse("the other settings");
+        return new CexException(
+                file, culprit, /* column= */ 1, "this line does not go with " + other + "; change one of them");
+    }
+
+    private Stream<Map.Entry<String, Word>> givenValues() {
+        return Stream.concat(givenSizes.entrySet().stream(), givenOptions.entrySet().stream());
+    }
+
+    private static int lineOf(Word word) {
+        return word.line().pieces().getFirst().lineNumber();
+    }
+
+    private static boolean isPlaceOf(CexException error, Word word) {
+        CexException atWord = word.mistake(error.problem());
+        return atWord.line() == error.line() && atWord.column() == error.column();
+    }
+
+    private boolean isValidWithout(int line, List<WrittenLine> lines) {
+        StepSettings rest = new StepSettings(file);
+        rest.preset = preset;
+        rest.givenSizes.putAll(givenSizes);
+        rest.givenOptions.putAll(givenOptions);
+        rest.givenSizes.values().removeIf(word -> lineOf(word) == line);
+        rest.givenOptions.values().removeIf(word -> lineOf(word) == line);
+        try {
+            Map<String, String> defaults = rest.defaultValues(lines);
+            // The frames that the steps need may be too few for the regions.
+            defaults.put("pages", String.valueOf(Pfn.MAX));
+            rest.boundsWithDefaults(defaults);
+            return true;
+        } catch (CexException _) {
+            return false;
+        }
     }
 
     /** Takes the sizes that the file leaves open from {@code wanted}. */
@@ -204,9 +262,8 @@ final class StepSettings {
             for (String key : keys) {
                 Word word = given.get(key);
                 if (word != null) {
-                    int lineNumber = word.line().pieces().get(0).lineNumber();
                     int charactersBeforeKey = word.offset() - (key + "=").length();
-                    pieces.add(new Line.Piece(text.length(), lineNumber, charactersBeforeKey));
+                    pieces.add(new Line.Piece(text.length(), lineOf(word), charactersBeforeKey));
                 }
                 String value = word == null ? defaults.get(key) : word.text();
                 if (value != null) {

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -78,8 +79,11 @@ record WrittenStep(
             List<String> words =
                     new ArrayList<>(Ops.KINDS.stream().map(OpKind::name).toList());
             words.add(FinishKeyword.WORD);
-            if (FinishKeyword.WORD.equals(Suggestion.closestName(name.text(), words))) {
-                throw name.unexpected("an operation: " + FinishKeyword.WORD + "?");
+            words.addAll(new TreeSet<>(StepSettings.KEYWORDS));
+            String closest = Suggestion.closestName(name.text(), words);
+            if (closest != null && Ops.named(closest) == null) {
+                String expected = closest.equals(FinishKeyword.WORD) ? "an operation" : "a setting";
+                throw name.unexpected(expected + ": " + closest + "?");
             }
             throw name.mistake(unknown.problem()
                     + " (each line is one step of pagetwin list ops; a whole call belongs in a litmus test)");
