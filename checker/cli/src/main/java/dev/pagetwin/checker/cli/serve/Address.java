@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The query of a request.
  *
  * @param steps the page's step file
- * @param at the selected line; 0 is above the first
+ * @param at the line after which steps are inserted, offered or searched for; 0 is above the first
  * @param page the page of memory that the user has chosen, such as {@code A v0}, or empty
  * @param typed the text that an edit adds
  */
@@ -45,12 +45,10 @@ record Address(StepText steps, int at, String page, String typed) {
             throw new BadInput("at: found '" + at + "', expected a line from 0 to " + steps.size());
         }
         String page = requireAtMost(MAX_WORD_LENGTH, values.getOrDefault("page", ""), "page");
+        if (!page.matches("([A-Z] v[0-9]+)?")) {
+            throw new BadInput("page: found '" + page + "', expected a process and an address, such as A v0");
+        }
         return new Address(steps, Integer.parseInt(at), page, values.getOrDefault("text", ""));
-    }
-
-    /** The relative address of the page after an edit. */
-    String urlOf(StepText edited, int selectedLine) {
-        return urlOf(edited) + "&at=" + selectedLine + (page.isEmpty() ? "" : "&page=" + encode(page));
     }
 
     /** @throws BadInput if the text is too long for an address */

@@ -15,6 +15,7 @@ import dev.pagetwin.checker.model.check.StepFileOutcome;
 import dev.pagetwin.checker.model.explain.CounterexampleDrafts;
 import dev.pagetwin.checker.model.script.steps.BadLine;
 import dev.pagetwin.checker.model.script.steps.LineResults;
+import dev.pagetwin.checker.model.script.steps.SettingLines;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
@@ -147,7 +148,10 @@ record PageRun(
         MarkedLine marked = new MarkedLine(bad.line(), badge, bad.problem());
         Headline refusal = new Headline(
                 Headline.ERROR, "line " + bad.line() + ": " + bad.problem().getFirst(), List.of());
-        return marks.isEmpty()
+        // Settings may be incomplete without the bad one below them, such as regions= without its pages=.
+        boolean hasOnlySettings =
+                file.length() == 0 && SettingLines.isSetting(whole.lines().get(bad.line() - 1));
+        return marks.isEmpty() || hasOnlySettings
                 ? new PageRun(model, whole, file, ownSteps, lines, /* cex= */ null, List.of(marked), refusal)
                 : new PageRun(model, whole, file, run, lines, cex, List.of(marks.getFirst(), marked), refusal);
     }
@@ -155,6 +159,21 @@ record PageRun(
     /** Whether {@code replay} of the text would miss the page's failure. */
     boolean failsOnlyAsCounterexample() {
         return cex != null && model.needsCounterexample() && !headline.verdict().equals(Headline.ERROR);
+    }
+
+    /** Also marks the lines that make the run INCONCLUSIVE, at which it does not end. */
+    MarkedLine markOf(int line) {
+        String noEffect = lines.noEffectOf(line);
+        MarkedLine otherwise = noEffect == null
+                ? new MarkedLine(line, "", List.of())
+                : new MarkedLine(line, "no effect", List.of(noEffect + "; add '= ok' if you expect that"));
+        return marks.stream().filter(mark -> mark.line() == line).findFirst().orElse(otherwise);
+    }
+
+    /** The state at the end of the run, or above the line that ends it. */
+    Position lastPosition() {
+        return requirePositionAfter(
+                marks.isEmpty() ? text.size() : marks.getFirst().line() - 1);
     }
 
     boolean endsAbove(int line) {

@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Renders the live page: the HTML report, with the step file in place of its list of steps. */
 final class ServedPages {
@@ -44,8 +43,6 @@ final class ServedPages {
             String badge,
             List<String> reasons,
             List<Substep> substeps) {}
-
-    private record PageChoice(String name, boolean chosen) {}
 
     private ServedPages() {}
 
@@ -70,11 +67,17 @@ final class ServedPages {
         return withControls(report, values);
     }
 
-    /** The page of a text that cannot run at all, for example because the design does not compile. */
-    static String pageWithoutRun(StepText text, Headline headline, int version) {
+    /**
+     * The page of a text that cannot run at all, for example because the design does not compile.
+     *
+     * @param markedLine 0 if no line is the cause
+     */
+    static String pageWithoutRun(StepText text, Headline headline, int markedLine, int version) {
         List<Row> rows = new ArrayList<>();
         for (String line : text.lines()) {
-            rows.add(new Row(rows.size() + 1, line, 0, false, "", /* isUnreached= */ true, "", List.of(), List.of()));
+            int number = rows.size() + 1;
+            String badge = number == markedLine ? "cannot run" : "";
+            rows.add(new Row(number, line, 0, false, "", /* isUnreached= */ true, badge, List.of(), List.of()));
         }
         Design reference = Designs.reference();
         RecordedRun boot =
@@ -139,10 +142,7 @@ final class ServedPages {
         boolean takesStep = after > before && !isFinish;
         Result result = takesStep ? page.run().results().get(after - 1) : Result.OK;
         boolean showsResult = !result.equals(Result.OK) && !code.contains(" = ");
-        MarkedLine mark = page.marks().stream()
-                .filter(marked -> marked.line() == line)
-                .findFirst()
-                .orElse(new MarkedLine(line, "", List.of()));
+        MarkedLine mark = page.markOf(line);
         return new Row(
                 line,
                 text,
@@ -174,21 +174,21 @@ final class ServedPages {
         return substeps;
     }
 
-    /** The fragment that offers the next steps. {@code here} is null if the run does not get that far. */
-    static String offers(@Nullable Position here, String page, Moves moves) {
+    /** The fragment that offers the steps after a line. A page can be chosen even if the run does not get that far. */
+    static String offers(PageRun run, int line, String page) {
+        Position here = run.positionAfter(line);
+        SelectedPage selected = (here == null ? run.lastPosition() : here).select(page);
         Map<String, Object> values = new HashMap<>();
         values.put("isReached", here != null);
+        values.put(
+                "pages",
+                SelectedPage.allPages(selected.machine()).stream()
+                        .map(SelectedPage::name)
+                        .toList());
         if (here != null) {
-            SelectedPage selected = here.select(page);
             values.put("page", selected.name());
-            values.put(
-                    "pages",
-                    SelectedPage.allPages(selected.machine()).stream()
-                            .map(other ->
-                                    new PageChoice(other.name(), other.name().equals(page)))
-                            .toList());
             values.put("unfinished", String.join(", ", Finishing.unfinished(selected.machine())));
-            values.put("next", NextSteps.buildMenu(here, selected, moves));
+            values.put("next", NextSteps.buildMenu(here, selected, run.model().moves()));
         }
         return Templates.page(ServedPages.class, "next", values, /* script= */ "");
     }

@@ -24,6 +24,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.guard.Watchdog;
+import dev.pagetwin.checker.model.script.steps.BadLine;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
 import dev.pagetwin.checker.model.verdict.ModelEvidence;
@@ -76,20 +77,21 @@ final class StepEndpoints {
                     send(exchange, HTTP_OK, HTML, mainPage(address.steps()));
                 }
             }
-            case "next" -> {
-                Position here = run(address.steps()).positionAfter(address.at());
-                send(exchange, HTTP_OK, HTML, ServedPages.offers(here, address.page(), model.moves()));
+            case "next" ->
+                send(exchange, HTTP_OK, HTML, ServedPages.offers(run(address.steps()), address.at(), address.page()));
+            case "insert" -> {
+                EditedText edited = Edits.insert(address, model.moves(), () -> run(address.steps()));
+                send(exchange, HTTP_OK, PLAIN_TEXT, edited.answer());
             }
-            case "insert" -> redirect(exchange, Edits.insert(address, model.moves(), () -> run(address.steps())));
-            case "change" -> redirect(exchange, Edits.change(address));
-            case "remove" -> redirect(exchange, Edits.remove(address));
+            case "change" ->
+                send(exchange, HTTP_OK, PLAIN_TEXT, Edits.change(address).answer());
             case "search" -> search(exchange, address);
             case "download" ->
                 download(exchange, PageRun.FILE_NAME, address.steps().text());
             case "counterexample" -> downloadCounterexample(exchange, run(address.steps()));
             case "version" -> send(exchange, HTTP_OK, PLAIN_TEXT, String.valueOf(versions.version()));
-            case "controls.js" ->
-                send(exchange, HTTP_OK, "text/javascript", Resource.text(StepServer.class, "controls.js"));
+            case "controls.js", "revisions.js" ->
+                send(exchange, HTTP_OK, "text/javascript", Resource.text(StepServer.class, endpoint));
             case "controls.css" -> send(exchange, HTTP_OK, "text/css", Resource.text(StepServer.class, "controls.css"));
             default ->
                 send(
@@ -119,12 +121,42 @@ final class StepEndpoints {
             try {
                 html = ServedPages.mainPage(run(text), version);
             } catch (RuntimeException | LinkageError | VirtualMachineError e) {
-                html = ServedPages.pageWithoutRun(text, headlineOf(e), version);
+                html = ServedPages.pageWithoutRun(text, headlineOf(e), lineToBlame(e, text), version);
             }
             // The source is read from its file, which after a save is not the code that ran.
             if (versions.version() == version) {
                 return html;
             }
+        }
+    }
+
+    /** The line that keeps the text from running at all, or 0 if no line does. */
+    private int lineToBlame(Throwable e, StepText text) {
+        if (e instanceof BadLine bad) {
+            return bad.line();
+        }
+        if (!(e instanceof PageRun.Skipped || e instanceof Unsupported)) {
+            return 0;
+        }
+        int longestThatRuns = 0;
+        int shortestRefused = text.size();
+        while (shortestRefused - longestThatRuns > 1) {
+            int middle = (longestThatRuns + shortestRefused) / 2;
+            if (runs(text.above(middle + 1))) {
+                longestThatRuns = middle;
+            } else {
+                shortestRefused = middle;
+            }
+        }
+        return longestThatRuns > 0 || runs(StepText.of("")) ? shortestRefused : 0;
+    }
+
+    private boolean runs(StepText text) {
+        try {
+            run(text);
+            return true;
+        } catch (BadInput | Unsupported | ReferenceBug | UnshrunkFailure _) {
+            return false;
         }
     }
 
@@ -173,7 +205,7 @@ final class StepEndpoints {
     }
 
     /**
-     * Streams lines that begin with {@code progress}, {@code found}, {@code result} or {@code error}. The browser
+     * Streams lines that begin with {@code progress}, {@code line}, {@code result} or {@code error}. The browser
      * cancels by closing the connection. Only a write notices that, so there are empty lines too.
      */
     private void search(HttpExchange exchange, Address address) throws IOException {
@@ -198,7 +230,7 @@ final class StepEndpoints {
             }
             Run failure = result.failure();
             if (failure != null) {
-                lines.println("found " + Edits.insertFailure(address, run, here, failure));
+                lines.print(Edits.insertFailure(address, run, here, failure).answer());
             }
             lines.println("result " + Output.oneLine(result.message()));
         } catch (RuntimeException | LinkageError | VirtualMachineError e) {

@@ -1,345 +1,525 @@
-"use strict";
-// Makes the report an editor of one step file. The server renders and edits. Only the address holds the file.
-(() => {
-  const byId = id => document.getElementById(id);
-  const line = byId("line");
-  const next = byId("next");
-  const STOPPED = "The server has stopped. Start pagetwin show --serve again, and keep the part of this address from the question mark on.";
-  const POLL_MILLIS = 700;
+// Makes the report an editor of one step file. The server keeps no state, and the address holds the file.
+//
+// An action reads only what is on the screen, and changes the screen at once. An answer of the server is shown only if
+// it is still about that screen. It never selects another line than the user has, and never takes the focus.
+import {Revision, numberOf, readEdited, splitLines, textOf} from "./revisions.js";
 
-  /** The query of the page that is shown. The address follows it. */
-  let query = new URLSearchParams(location.search);
-  let selected = null;
-  let isChanging = false;
-  let offeredFor = "";
-  let runningSearch = null;
+const byId = id => document.getElementById(id);
+const field = byId("line");
+const menu = byId("page");
+const next = byId("next");
+const STOPPED = "The server has stopped. Start pagetwin show --serve again, and keep the part of this address from the question mark on.";
+const POLL_MILLIS = 700;
 
-  // ---- requests
+let current;
+/** The lines in the list, which may be older than those of `current` while an answer is on its way. */
+let listed;
+/** The revision that the server has rendered, or null while the list has edits that the report lacks. */
+let rendered = null;
+/** The elements that the server has last rendered for each line. */
+let itemsByLine;
+let selected = null;
+let changing = null;
+/** Whether the user has selected no line since the last edit or save, so that the report may show a new failure. */
+let mayShowFailure = false;
+let savedVersion = 0;
+let offeredFor = "";
+let runningSearch = null;
 
-  function address(name, extra = {}) {
-    const all = new URLSearchParams({...Object.fromEntries(query), ...extra});
-    return `./${name}?${String(all).replaceAll("%3D", "=")}`;
-  }
+// ---- requests
 
-  const stopped = error => { throw error.name === "AbortError" ? error : new Error(STOPPED); };
+function address(name, lines, extra = {}) {
+  const query = new URLSearchParams({steps: textOf(lines), ...extra});
+  if (!extra.page) query.delete("page");
+  return `./${name}?${String(query).replaceAll("%3D", "=")}`;
+}
 
-  async function request(url, signal) {
-    const response = await fetch(url, {signal}).catch(stopped);
-    if (!response.ok) throw new Error(await response.text());
-    return response;
-  }
+const stopped = error => { throw error.name === "AbortError" ? error : new Error(STOPPED); };
 
-  function say(news, error = "") {
-    byId("news").textContent = news;
-    byId("error").textContent = error;
-  }
+async function request(url, signal) {
+  const response = await fetch(url, {signal}).catch(stopped);
+  if (!response.ok) throw new Error(await response.text());
+  return response;
+}
 
-  // Each action waits for those before it, so that fast typing loses no line.
-  let lastAction = Promise.resolve();
-  function enqueue(action) {
-    next.setAttribute("aria-busy", "true");
-    const queued = lastAction.then(action).catch(error => say("", error.message)).then(() => {
-      if (lastAction === queued) next.setAttribute("aria-busy", "false");
-    });
-    lastAction = queued;
-  }
+const requestText = async url => (await request(url)).text().catch(stopped);
 
-  // ---- the address
+function say(news, error = "") {
+  byId("news").textContent = news;
+  byId("error").textContent = error;
+}
 
-  // Browsers complain when the address changes at every repeat of a key.
-  let addressTimer = 0;
-  function writeAddress() {
-    clearTimeout(addressTimer);
-    history.replaceState(null, "", address("") + "#step-" + selected.dataset.step);
-  }
+// ---- the address and the history
 
-  /** Shows the page at an address. An edit is a new entry in the history. */
-  async function load(url, isEdit) {
-    const response = await request(url);
-    const page = new DOMParser().parseFromString(await response.text(), "text/html");
-    runningSearch?.abort();
-    if (isEdit) {
-      writeAddress();
-      history.pushState(null, "", response.url);
+// The report overwrites history.state. Without the Navigation API, Back reads the file from the address.
+const revisionByEntry = new Map();
+const historyEntry = () => window.navigation?.currentEntry.key ?? Symbol();
+
+// Browsers complain when the address changes at every repeat of a key.
+let addressTimer = 0;
+function writeAddress(method = "replaceState") {
+  clearTimeout(addressTimer);
+  const {lines, selection, page, step} = current;
+  history[method](null, "", address("", lines, {at: numberOf(selection, lines), page}) + (step === null ? "" : "#step-" + step));
+  revisionByEntry.set(historyEntry(), current);
+}
+
+function readAddress() {
+  const query = new URLSearchParams(location.search);
+  const listedText = () => items().map(item => item.matches(".row:not(#line-0)") ? item.querySelector(".text").textContent + "\n" : "").join("");
+  const revision = new Revision(splitLines(query.get("steps") ?? listedText()));
+  const marked = query.has("at") ? null : items().findLast(item => item.matches(".marked"));
+  revision.selection = revision.lines.slice(0, query.get("at") ?? marked?.dataset.at);
+  revision.step = location.hash.match(/^#step-(\d+)$/)?.[1] ?? marked?.dataset.step ?? null;
+  revision.page = query.get("page") ?? "";
+  return revision;
+}
+
+/** An edit is a new entry in the history. */
+function pushRevision(revision) {
+  writeAddress();
+  current = revision;
+  writeAddress("pushState");
+  mayShowFailure = true;
+  showRevision();
+}
+
+function showRevision() {
+  runningSearch?.abort();
+  say("");
+  showPages(menu.querySelectorAll("option:not([value=''])"));
+  listCurrentLines();
+}
+
+// ---- the lines
+
+const items = () => [...byId("lines").children];
+const selectedNumber = () => Number(selected.dataset.at);
+const selectedLine = () => selected.matches(".row") ? listed[selectedNumber() - 1] : undefined;
+
+/** A line that is not possible needs other steps before it. */
+const insertsBefore = () => selected.dataset.badge === "not possible";
+const insertionPoint = () => selectedNumber() - (insertsBefore() ? 1 : 0);
+
+/** Lists the lines without waiting for the server. They keep their results until it answers, but not their marks. */
+function listCurrentLines() {
+  const rows = current.lines.flatMap((line, index) => {
+    let parts = itemsByLine.get(line);
+    if (!parts || parts.some(item => item.matches(".marked"))) {
+      parts = [byId("new-row").content.firstElementChild.cloneNode(true)];
+      parts[0].querySelector(".text").textContent = line.text;
     }
-    query = new URL(response.url).searchParams;
-    const scrolled = byId("lines").scrollTop;
-    const hasFailed = failureText() !== "";
+    parts.forEach(item => { item.dataset.at = index + 1; });
+    parts[0].id = "line-" + (index + 1);
+    parts[0].querySelector(".n").textContent = index + 1;
+    return parts;
+  });
+  rendered = null;
+  replaceLines(() => {
+    byId("lines").replaceChildren(byId("line-0"), ...rows);
+    byId("lines").setAttribute("aria-busy", "true");
+  });
+}
+
+/** Keeps the selection, the focus and the scrolling while `replace` lists the lines of `current`. */
+function replaceLines(replace) {
+  const hadFocus = byId("lines").contains(document.activeElement);
+  const scrolled = byId("lines").scrollTop;
+  replace();
+  byId("lines").scrollTop = scrolled;
+  listed = current.lines;
+  const at = String(numberOf(current.selection, listed));
+  const onLine = items().filter(item => item.dataset.at === at);
+  const item = current.step === null ? onLine[0] : onLine.findLast(other => other.dataset.step === current.step) ?? onLine.at(-1);
+  highlight(item, hadFocus);
+}
+
+function showStep(item) {
+  item.scrollIntoView({block: "nearest"});
+  byId("step-" + item.dataset.step)?.querySelector("a").click();
+}
+
+function highlight(item, takesFocus) {
+  selected?.removeAttribute("aria-current");
+  selected?.querySelector(".pick").setAttribute("tabindex", "-1");
+  selected = item;
+  item.setAttribute("aria-current", "true");
+  item.querySelector(".pick").tabIndex = 0;
+  showStep(item);
+  if (takesFocus) item.querySelector(".pick").focus();
+  clearTimeout(addressTimer);
+  addressTimer = setTimeout(writeAddress, 150);
+  showMode();
+  catchUp();
+}
+
+/** The line with this number, as a selection. */
+const only = number => listed.slice(Math.max(number - 1, 0), number);
+
+function select(item) {
+  if (item.dataset.at !== selected.dataset.at) stopChanging();
+  current.selection = only(Number(item.dataset.at));
+  current.step = item.matches(".row") ? null : item.dataset.step;
+  mayShowFailure = false;
+  highlight(item, true);
+}
+
+function moveSelection(by) {
+  select(items()[Math.min(Math.max(items().indexOf(selected) + by, 0), items().length - 1)]);
+}
+
+function showMode() {
+  const at = selectedNumber();
+  const insertion = at === 0 ? "Insert at the start" : `Insert ${insertsBefore() ? "before" : "after"} line ${at}`;
+  byId("h-next").textContent = changing ? `Change line ${at}. Escape cancels` : insertion;
+  next.hidden = changing !== null;
+}
+
+// ---- edits
+
+function startChanging() {
+  if (!selectedLine()) return;
+  changing = selectedLine();
+  current.selection = [changing];
+  field.value = changing.text;
+  field.focus();
+  showMode();
+}
+
+function stopChanging() {
+  if (changing) field.value = "";
+  changing = null;
+}
+
+function remove() {
+  const removed = selectedLine();
+  if (!removed) return;
+  stopChanging();
+  const revision = current.edited({removed, typed: []});
+  revision.selection = only(selectedNumber() - 1);
+  pushRevision(revision);
+}
+
+async function enter(text) {
+  const removed = changing;
+  if (!text.trim() && !removed) return;
+  const typed = splitLines(text);
+  const above = listed.slice(0, removed ? Math.max(selectedNumber() - 1, 0) : insertionPoint());
+  const page = current.page;
+  const revision = current.edited({above, removed, typed}, async (kept, at) => {
+    const answer = await requestText(address(removed ? "change" : "insert", kept, {at, page, text: textOf(typed)}));
+    return readEdited(answer.split("\n").slice(0, -1), kept, typed);
+  });
+  const selection = insertsBefore() && !removed ? only(selectedNumber()) : [...above, ...typed];
+  revision.selection = selection;
+  changing = null;
+  field.value = "";
+  field.focus({preventScroll: true});
+  filter();
+  pushRevision(revision);
+
+  const error = await revision.settled;
+  if (error) {
+    if (!field.value && current.selection === selection) {
+      // The user has done nothing since, and so can go on from the refused text.
+      field.value = text;
+      changing = removed;
+      if (removed) revision.selection = [removed];
+    }
+    say("", error.message);
+    listCurrentLines();
+  }
+  writeAddress();
+}
+
+// ---- the server's answers
+
+const hasRun = () => !document.querySelector("[data-no-run]");
+const failureText = () => document.querySelector("h1[data-verdict=FAIL]")?.textContent ?? "";
+const shownVersion = () => Number(document.querySelector("header.live").dataset.version);
+
+/** A click is lost if its button is replaced between the press and the release. */
+let release = Promise.withResolvers();
+release.resolve();
+document.addEventListener("pointerdown", event => {
+  release.resolve();
+  if (event.button === 0 && event.target.closest("button")) release = Promise.withResolvers();
+});
+for (const type of ["pointerup", "pointercancel", "contextmenu", "blur"]) {
+  window.addEventListener(type, () => setTimeout(release.resolve));
+}
+
+let isCatchingUp = false;
+
+/** Asks for what the screen lacks, one request at a time, until it lacks nothing. */
+async function catchUp() {
+  if (isCatchingUp) return;
+  isCatchingUp = true;
+  next.setAttribute("aria-busy", "true");
+  try {
+    while (true) {
+      // Also lets the action that has called finish first.
+      await current.settled;
+      if (!current.isSettled) continue;
+      if (rendered !== current || savedVersion > shownVersion()) await fetchReport();
+      else if (offeredFor !== offersAddress()) await fetchOffers();
+      else break;
+    }
+  } catch (error) {
+    say("", error.message);
+  }
+  isCatchingUp = false;
+  next.setAttribute("aria-busy", "false");
+}
+
+async function fetchReport() {
+  const revision = current;
+  const page = new DOMParser().parseFromString(await requestText(address("", revision.lines)), "text/html");
+  await release.promise;
+  if (revision !== current) return;
+  const earlier = {failure: failureText(), version: shownVersion()};
+  const list = byId("lines").getBoundingClientRect();
+  const {top, bottom} = selected.getBoundingClientRect();
+  const scrolledAwayTo = bottom < list.top || top > list.bottom ? byId("lines").scrollTop : null;
+  replaceLines(() => {
     for (const part of ["title", "#live-header", "#file", "nav", "#detail", "#source", "#data"]) {
       document.querySelector(part).replaceWith(page.querySelector(part));
     }
-    byId("lines").scrollTop = scrolled;
-    say("");
-    adoptPage();
-    if (isEdit && !hasFailed) showFailure(false);
-  }
+    adoptReport();
+  });
+  const isSaved = shownVersion() !== earlier.version;
+  if (isSaved && !runningSearch) say(hasRun() ? "The page shows the design as it was saved." : "The saved design has not run. The header says why.", byId("error").textContent);
+  if (mayShowFailure && failureText() && (isSaved ? failureText() !== earlier.failure : !earlier.failure)) showFailure();
+  // The user is about to click some other line.
+  if (scrolledAwayTo !== null) byId("lines").scrollTop = scrolledAwayTo;
+}
 
-  const hasRun = () => !document.querySelector("[data-no-run]");
-  const failureText = () => document.querySelector("h1[data-verdict=FAIL]")?.textContent ?? "";
+function adoptReport() {
+  document.querySelector("body > header").replaceWith(byId("live-header").content.cloneNode(true));
+  const lines = current.lines;
+  itemsByLine = Map.groupBy(items().filter(item => !item.matches(".cleanup")), item => lines[item.dataset.at - 1]);
+  rendered = current;
+  offeredFor = "";
+  showRun();
+}
 
-  /** While the user writes lines, the selection must stay on the line that they follow. */
-  function showFailure(maySelect) {
-    const failing = failureText() && items().findLast(item => item.matches(".marked"));
-    if (!failing) return;
-    if (maySelect || failing.dataset.at === selected.dataset.at) select(failing);
-    else showStep(failing);
-  }
+/** The report shows the failing step, but the selection stays on its line. */
+function showFailure() {
+  const failing = items().findLast(item => item.matches(".marked:not([data-badge='no effect'])"));
+  if (failing) showStep(failing);
+}
 
-  function adoptPage() {
-    document.querySelector("body > header").replaceWith(byId("live-header").content.cloneNode(true));
-    offeredFor = "";
-    const hash = location.hash;
-    showRun();
-    const onLine = items().filter(item => item.dataset.at === query.get("at"));
-    select(onLine.find(item => hash === "#step-" + item.dataset.step)
-      ?? onLine[0] ?? items().findLast(item => item.matches(".marked")) ?? items().at(-1));
-    if (document.activeElement === document.body) line.focus({preventScroll: true});
-  }
-
-  async function runAgainIfSaved() {
-    if (!document.hidden) {
-      const version = await request("./version").then(response => response.text(), () => null);
-      const isStale = () => version !== null && Number(version) > Number(document.querySelector("header.live").dataset.version);
-      if (isStale()) {
-        enqueue(async () => {
-          if (!isStale()) return;
-          say("Loading the saved design");
-          const earlierFailure = failureText();
-          await load(address(""), false);
-          if (failureText() !== earlierFailure) showFailure(!isChanging && !line.value);
-          say(hasRun() ? "The page shows the design as it was saved." : "The saved design has not run. The header says why.");
-        });
-        await lastAction;
-      }
+async function watchDesign() {
+  if (!document.hidden) {
+    const version = Number(await requestText("./version").catch(() => savedVersion));
+    if (version > Math.max(savedVersion, shownVersion())) {
+      savedVersion = version;
+      mayShowFailure = true;
+      runningSearch?.abort();
+      say("Loading the saved design");
+      catchUp();
     }
-    setTimeout(runAgainIfSaved, POLL_MILLIS);
   }
+  setTimeout(watchDesign, POLL_MILLIS);
+}
 
-  // ---- the lines
+// ---- the offered steps
 
-  const items = () => [...byId("lines").children];
+const offersAddress = () => address("next", listed, {at: insertionPoint(), page: current.page});
 
-  function showStep(item) {
-    item.scrollIntoView({block: "nearest"});
-    byId("step-" + item.dataset.step)?.querySelector("a").click();
+async function fetchOffers() {
+  const url = offersAddress();
+  const html = hasRun() ? await requestText(url) : "";
+  await release.promise;
+  if (rendered !== current || url !== offersAddress()) return;
+  const focused = next.contains(document.activeElement) ? document.activeElement : null;
+  next.innerHTML = html;
+  next.scrollTop = 0;
+  offeredFor = url;
+  if (html) showPages(next.querySelector("template").content.children);
+  filter();
+  if (focused) {
+    const same = [...next.querySelectorAll("button")].find(button => button.offsetParent && button.dataset.line === focused.dataset.line);
+    (same ?? field).focus({preventScroll: true});
   }
+}
 
-  function select(item) {
-    const hadFocus = byId("lines").contains(document.activeElement);
-    if (item.dataset.at !== selected?.dataset.at) stopChanging();
-    selected?.removeAttribute("aria-current");
-    selected?.querySelector(".pick").setAttribute("tabindex", "-1");
-    selected = item;
-    item.setAttribute("aria-current", "true");
-    item.querySelector(".pick").tabIndex = 0;
-    showStep(item);
-    if (hadFocus) item.querySelector(".pick").focus();
-    query.set("at", item.dataset.at);
-    clearTimeout(addressTimer);
-    addressTimer = setTimeout(writeAddress, 150);
-    showMode();
-    enqueue(offer);
+/** The chosen page stays in the menu even if this machine lacks it, since new steps act on it. */
+function showPages(options) {
+  const names = [...new Set(["", ...[...options].map(option => option.value), current.page])];
+  if (String(names) !== String([...menu.options].map(option => option.value))) {
+    menu.replaceChildren(menu.options[0], ...names.slice(1).map(name => new Option(name)));
   }
+  if (menu.value !== current.page) menu.value = current.page;
+}
 
-  function moveSelection(by) {
-    select(items()[Math.min(Math.max(items().indexOf(selected) + by, 0), items().length - 1)]);
+const matches = (element, words) => words.every(word => (element.dataset.terms ?? element.textContent.split(" is not")[0]).toLowerCase().includes(word));
+
+function filter() {
+  const words = field.value.toLowerCase().split(/\s+/).filter(Boolean);
+  next.classList.toggle("typed", words.length > 0);
+  for (const item of next.querySelectorAll("button, li")) item.hidden = !matches(item, words);
+  for (const group of next.querySelectorAll(".group, details")) group.hidden = !group.querySelector(":is(button, li):not([hidden])");
+  byId("refusals")?.toggleAttribute("open", words.length > 0);
+}
+
+function moveFocus(by) {
+  const stops = [field, ...[...next.querySelectorAll("button")].filter(button => button.offsetParent)];
+  stops[stops.indexOf(document.activeElement) + by]?.focus();
+}
+
+// ---- search and download
+
+/** Shows the progress. Returns the result, and the rows of the file with the steps that were found. */
+async function readSearch(response) {
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  const answer = {};
+  const found = [];
+  let unread = "";
+  while (!answer.result) {
+    const chunk = await reader.read().catch(stopped);
+    if (chunk.done) throw new Error(answer.error ?? STOPPED);
+    const rows = (unread + chunk.value).split(/\r?\n/);
+    unread = rows.pop();
+    for (const row of rows) answer[row.split(" ")[0]] = row.slice(row.indexOf(" ") + 1);
+    found.push(...rows.filter(row => row.startsWith("line ")));
+    if (answer.progress) say(answer.progress);
   }
+  return {result: answer.result, found};
+}
 
-  function showMode() {
-    const at = selected.dataset.at;
-    byId("h-next").textContent = isChanging ? `Change line ${at}. Escape cancels` : at === "0" ? "Insert at the start" : `Insert after line ${at}`;
-    next.hidden = isChanging;
-  }
-
-  const isLineSelected = () => selected.matches(".row:not(#line-0)");
-
-  function startChanging() {
-    if (!isLineSelected()) return;
-    isChanging = true;
-    line.value = query.get("steps")?.split(/\r\n|\r|\n/)[selected.dataset.at - 1] ?? selected.querySelector(".text").textContent;
-    line.focus();
-    showMode();
-  }
-
-  function stopChanging() {
-    if (isChanging) line.value = "";
-    isChanging = false;
-  }
-
-  let pendingEdits = 0;
-  function edit(name, text, onError = () => {}) {
-    // The user may select another line before this edit has its turn.
-    const target = pendingEdits++ === 0 ? selected : null;
-    enqueue(async () => {
-      try {
-        if (target?.isConnected && target !== selected) select(target);
-        if (name !== "insert" && !isLineSelected()) return;
-        await load(address(name, {text}), true);
-        line.focus({preventScroll: true});
-      } catch (error) {
-        onError();
-        throw error;
-      } finally {
-        pendingEdits--;
-      }
-    });
-  }
-
-  /** A key that follows an edit is meant for the edited file. */
-  const afterEdits = action => pendingEdits > 0 ? enqueue(action) : action();
-
-  function enter(text) {
-    const name = isChanging ? "change" : "insert";
-    if (!text.trim() && !isChanging) return;
-    stopChanging();
-    line.value = "";
-    edit(name, text, () => {
-      line.value ||= text;
-      isChanging = name === "change";
-    });
-  }
-
-  // ---- the offered steps
-
-  async function offer() {
-    const url = address("next");
-    if (url === offeredFor) return;
-    const html = hasRun() ? await (await request(url)).text() : "";
-    if (next.contains(document.activeElement)) line.focus({preventScroll: true});
-    next.innerHTML = html;
-    next.scrollTop = 0;
-    offeredFor = url;
-    const pages = next.querySelector("select");
-    if (pages) byId("page").innerHTML = pages.innerHTML;
-    filter();
-  }
-
-  const matches = (element, words) => words.every(word => (element.dataset.terms ?? element.textContent.split(" is not")[0]).toLowerCase().includes(word));
-
-  function filter() {
-    const words = line.value.toLowerCase().split(/\s+/).filter(Boolean);
-    next.classList.toggle("typed", words.length > 0);
-    for (const item of next.querySelectorAll("button, li")) item.hidden = !matches(item, words);
-    for (const group of next.querySelectorAll(".group, details")) group.hidden = !group.querySelector(":is(button, li):not([hidden])");
-    byId("refusals")?.toggleAttribute("open", words.length > 0);
-  }
-
-  function moveFocus(by) {
-    const stops = [line, ...[...next.querySelectorAll("button")].filter(button => button.offsetParent)];
-    stops[stops.indexOf(document.activeElement) + by]?.focus();
-  }
-
-  // ---- search and download
-
-  /** Shows the progress, and returns the other lines of the answer by their first words. */
-  async function readSearch(response) {
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-    const answer = {};
-    let unread = "";
-    while (!answer.result) {
-      const chunk = await reader.read().catch(stopped);
-      if (chunk.done) throw new Error(answer.error ?? STOPPED);
-      const lines = (unread + chunk.value).split(/\r?\n/);
-      unread = lines.pop();
-      for (const text of lines) answer[text.split(" ")[0]] = text.slice(text.indexOf(" ") + 1);
-      if (answer.progress) say(answer.progress);
-    }
-    return answer;
-  }
-
-  async function search() {
-    runningSearch = new AbortController();
-    const signal = runningSearch.signal;
-    byId("search").textContent = "Cancel the search";
-    say("Searching");
-    try {
-      await lastAction;
-      const answer = await readSearch(await request(address("search"), signal));
-      enqueue(async () => {
-        // An edit that was under way has made the result one of other steps.
-        if (signal.aborted) return;
-        if (answer.found) await load(answer.found, true);
-        say(answer.result);
-      });
-      await lastAction;
-    } catch (error) {
-      if (error.name === "AbortError") say("The search was cancelled. " + (byId("news").textContent.match(/No failure[^.]*\./) ?? ""));
-      else say("", error.message);
-    }
+/** Another revision cancels the search, so what it finds is about the lines on the screen. */
+async function search() {
+  const {signal} = runningSearch = new AbortController();
+  const start = current;
+  const {selection, page} = start;
+  const above = listed.slice(0, insertionPoint());
+  const end = () => {
     runningSearch = null;
     byId("search").textContent = "Search from here";
+  };
+  signal.addEventListener("abort", () => {
+    end();
+    say("The search was cancelled. " + (byId("news").textContent.match(/No failure[^.]*\./) ?? ""));
+  });
+  byId("search").textContent = "Cancel the search";
+  say("Searching");
+  try {
+    await start.settled;
+    const lines = start.lines;
+    const {result, found} = await readSearch(await request(address("search", lines, {at: numberOf(above, lines), page}), signal));
+    await release.promise;
+    if (signal.aborted) return;
+    end();
+    if (found.length > 0) {
+      const revision = new Revision(readEdited(found, lines, []));
+      const isUserElsewhere = start.selection !== selection || field.value !== "" || byId("lines").contains(document.activeElement);
+      revision.selection = isUserElsewhere ? start.selection : revision.lines.filter(line => !lines.includes(line));
+      revision.page = start.page;
+      pushRevision(revision);
+    }
+    say(result);
+  } catch (error) {
+    if (signal.aborted) return;
+    end();
+    say("", error.message);
   }
+}
 
-  async function download(name) {
-    const url = address(name);
+async function download(name) {
+  const revision = current;
+  try {
+    await revision.settled;
+    const url = address(name, revision.lines);
     // A link alone would show an error as a failed download, without its reason.
     const file = (await request(url)).headers.get("Content-Disposition").split("filename=")[1];
     Object.assign(document.createElement("a"), {href: url, download: file}).click();
+  } catch (error) {
+    say("", error.message);
   }
+}
 
-  // ---- input handling
+// ---- input handling
 
-  const MOVES = {ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1, Home: -Infinity, End: Infinity};
+const MOVES = {ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1, Home: -Infinity, End: Infinity};
 
-  document.addEventListener("keydown", event => {
-    if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const isTyping = event.target === line && (line.value !== "" || isChanging);
-    const isChoosing = isTyping || next.contains(event.target);
-    const scrollsPane = event.target.matches(".pane") && !["ArrowLeft", "ArrowRight"].includes(event.key);
-    if (event.key === "Escape") {
-      runningSearch?.abort();
-      stopChanging();
-      line.value = "";
-      showMode();
-      filter();
-    } else if (event.target.matches("select, pre") || scrollsPane) {
-      // The report would move its own selection.
-      event.stopPropagation();
-      return;
-    } else if (event.key === "n" && event.target !== line) line.focus();
-    else if (event.key === "Enter" && event.target === line) enter(line.value);
-    else if (event.key === "ArrowDown" && isChoosing) moveFocus(1);
-    else if (event.key === "ArrowUp" && isChoosing) moveFocus(-1);
-    else if (isTyping) return;
-    else if (event.key in MOVES) afterEdits(() => moveSelection(MOVES[event.key]));
-    else if (event.key === "F2") afterEdits(startChanging);
-    else if (event.key === "Delete" && !event.repeat) edit("remove", "");
-    else return;
-    event.preventDefault();
-  });
-  document.addEventListener("click", event => {
-    const button = event.target.closest("button");
-    if (!button) return;
-    if (button.matches("#lines .pick")) return select(button.closest("li"));
-    // The second click of a double click would act on what the first has put there.
-    if (event.detail > 1) return;
-    if (button.matches("#next button")) enter(button.dataset.line);
-    else if (button.matches(".change")) startChanging();
-    else if (button.matches(".remove")) edit("remove", "");
-    else if (button.id === "search") runningSearch ? runningSearch.abort() : search();
-    else if (button.id === "download") enqueue(() => download(byId("download").dataset.from));
-    else if (button.id === "download-steps") enqueue(() => download("download"));
-    else if (button.id === "download-cex") enqueue(() => download("counterexample"));
-  });
-  line.addEventListener("input", filter);
-  line.addEventListener("paste", event => {
-    const text = event.clipboardData.getData("text/plain");
-    if (!text.trim().includes("\n")) return;
-    event.preventDefault();
-    enter(line.value.slice(0, line.selectionStart) + text + line.value.slice(line.selectionEnd));
-  });
-  byId("page").addEventListener("change", () => {
-    query.set("page", byId("page").value);
-    writeAddress();
-    enqueue(offer);
-  });
-  window.addEventListener("popstate", () => {
-    clearTimeout(addressTimer);
+/** Space presses a button, and a capital in the menu chooses that process. */
+const isText = event => event.key.length === 1 && event.key !== " " && !(event.target === menu && /[A-Z]/.test(event.key));
+
+document.addEventListener("keydown", event => {
+  if (event.ctrlKey || event.metaKey || event.altKey) return;
+  // The browser types the character wherever the focus then is.
+  if (isText(event)) return field.focus();
+  const isTyping = event.target === field && (field.value !== "" || changing);
+  const isChoosing = isTyping || next.contains(event.target);
+  const scrollsPane = event.target.matches(".pane") && !["ArrowLeft", "ArrowRight"].includes(event.key);
+  if (event.key === "Escape" && runningSearch) runningSearch.abort();
+  else if (event.key === "Escape") {
     stopChanging();
-    const url = location.href;
-    enqueue(() => load(url, false));
-  });
-  window.addEventListener("load", () => line.focus({preventScroll: true}));
-  adoptPage();
-  runAgainIfSaved();
-})();
+    field.value = "";
+    showMode();
+    filter();
+  } else if (event.target.matches("select, pre") || scrollsPane) {
+    // The report would move its own selection.
+    event.stopPropagation();
+    return;
+  } else if (event.key === "Enter" && event.target === field) enter(field.value);
+  else if (event.key === "ArrowDown" && isChoosing) moveFocus(1);
+  else if (event.key === "ArrowUp" && isChoosing) moveFocus(-1);
+  else if (isTyping) return;
+  else if (event.key in MOVES) moveSelection(MOVES[event.key]);
+  else if (event.key === "F2") startChanging();
+  else if (event.key === "Delete" && !event.repeat && !byId("controls").contains(event.target)) remove();
+  else return;
+  event.preventDefault();
+});
+document.addEventListener("click", event => {
+  const button = event.target.closest("button");
+  if (!button) return;
+  if (button.matches("#lines .pick")) return select(button.closest("li"));
+  // The second click of a double click would act on what the first has put there.
+  if (event.detail > 1) return;
+  if (button.matches("#next button")) enter(button.dataset.line);
+  else if (button.matches(".change")) startChanging();
+  else if (button.matches(".remove")) remove();
+  else if (button.id === "search") runningSearch ? runningSearch.abort() : search();
+  else if (button.id === "download") download(button.dataset.from);
+  else if (button.id === "download-steps") download("download");
+  else if (button.id === "download-cex") download("counterexample");
+});
+field.addEventListener("input", filter);
+document.addEventListener("paste", event => {
+  const text = event.clipboardData.getData("text/plain");
+  if (text.trim().includes("\n")) {
+    event.preventDefault();
+    enter(field.value.slice(0, field.selectionStart) + text + field.value.slice(field.selectionEnd));
+  } else if (event.target !== field) {
+    event.preventDefault();
+    field.focus();
+    field.setRangeText(text.trim(), field.selectionStart, field.selectionEnd, "end");
+    filter();
+  }
+}, {capture: true});
+menu.addEventListener("change", () => {
+  current.page = menu.value;
+  writeAddress();
+  catchUp();
+});
+window.addEventListener("popstate", () => {
+  stopChanging();
+  current = revisionByEntry.get(historyEntry()) ?? readAddress();
+  mayShowFailure = false;
+  showRevision();
+});
+
+function focusFieldIfNothingElse() {
+  if (document.activeElement === document.body) field.focus({preventScroll: true});
+}
+
+current = readAddress();
+showPages([]);
+replaceLines(adoptReport);
+focusFieldIfNothingElse();
+// The browser takes the focus away when it goes to the fragment of the address.
+window.addEventListener("load", focusFieldIfNothingElse);
+watchDesign();

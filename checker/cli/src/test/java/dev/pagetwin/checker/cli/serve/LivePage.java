@@ -6,7 +6,6 @@ import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Run;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,17 +52,14 @@ public final class LivePage {
 
     /** @throws BadInput if the page then marks a line with a reason */
     public LivePage typeOn(String page, String line) {
-        goTo(Edits.insert(new Address(text, text.size(), page, line), model.moves(), this::run));
+        text = Edits.insert(new Address(text, text.size(), page, line), model.moves(), this::run)
+                .text();
         for (PageRun.MarkedLine mark : run().marks()) {
             if (!mark.reasons().isEmpty()) {
                 throw new BadInput(mark.reasons());
             }
         }
         return this;
-    }
-
-    private void goTo(String url) {
-        text = Address.parse(URI.create(url).getRawQuery(), text).steps();
     }
 
     public List<String> steps() {
@@ -95,7 +91,8 @@ public final class LivePage {
         Moves.SearchResult result = model.moves().search(here, here.select(""), messages::add, Stop.NEVER);
         Run failure = result.failure();
         if (failure != null) {
-            goTo(Edits.insertFailure(new Address(text, text.size(), "", ""), run(), here, failure));
+            text = Edits.insertFailure(new Address(text, text.size(), "", ""), run(), here, failure)
+                    .text();
         }
         messages.add(result.message());
         return messages;

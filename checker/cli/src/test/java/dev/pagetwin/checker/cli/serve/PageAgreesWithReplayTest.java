@@ -71,10 +71,10 @@ class PageAgreesWithReplayTest {
 
     private void editAtRandom(HttpClient client, URI server) throws Exception {
         List<String> lines = new ArrayList<>(START.subList(0, START.size() - random.nextInt(8)));
-        String steps = "steps=" + URLEncoder.encode(String.join("\n", lines), UTF_8);
         for (int action = 0; action < ACTIONS; action++) {
-            HttpResponse<String> page = get(client, server.resolve(nextAction(steps, lines)));
-            steps = page.uri().getRawQuery().split("&")[0];
+            String edited = get(client, server.resolve(nextAction(lines))).body();
+            String steps = "steps=" + URLEncoder.encode(edited.replaceAll("(?m)^line [0-9]+ ", ""), UTF_8);
+            HttpResponse<String> page = get(client, server.resolve("?" + steps));
             assertThat(get(client, page.uri()).body()).as("a reload").isEqualTo(page.body());
 
             String download = get(client, server.resolve("download?" + steps)).body();
@@ -93,23 +93,29 @@ class PageAgreesWithReplayTest {
     }
 
     /** Returns a request, and makes the same edit in {@code lines}. */
-    private String nextAction(String steps, List<String> lines) {
+    private String nextAction(List<String> lines) {
         String line = LINES.get(random.nextInt(LINES.size()));
         String text = "&text=" + URLEncoder.encode(line, UTF_8);
         int at = random.nextInt(lines.size() + 1);
-        String query = "?" + steps + "&at=" + at;
         int kind = at == 0 ? 0 : random.nextInt(4);
         if (kind == 2) {
-            lines.set(at - 1, line);
+            lines.remove(at - 1);
+            String query = queryOf(lines, at - 1);
+            lines.add(at - 1, line);
             return "change" + query + text;
         }
         if (kind == 3) {
             lines.remove(at - 1);
-            return "remove" + query;
+            return "change" + queryOf(lines, at - 1);
         }
+        String query = queryOf(lines, at);
         boolean replacesItsLike = line.matches("(bounds|profile) .*") && lines.removeIf(line::equals);
         lines.add(replacesItsLike ? 0 : at, line);
         return "insert" + query + text;
+    }
+
+    private static String queryOf(List<String> lines, int at) {
+        return "?steps=" + URLEncoder.encode(new StepText(lines).text(), UTF_8) + "&at=" + at;
     }
 
     private void assertAgrees(Document page, String download) throws IOException {

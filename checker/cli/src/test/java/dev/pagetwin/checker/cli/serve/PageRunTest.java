@@ -71,6 +71,9 @@ class PageRunTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
         unuze                          | found 'unuze', expected an operation: unuse?
+        lgd                            | found 'lgd', expected an operation: ldg?
+        sgt tag=1                      | found 'sgt', expected an operation: stg?
+        bonuds vas=2                   | found 'bonuds', expected a setting: bounds?
         finsh                          | found 'finsh', expected an operation: finish?
         fault va=v99                   | found 'v99', expected v0 to v11
         stg granule=3 tag=1            | found '3', expected 0 to 1 for granule=, with bounds mms=3
@@ -132,6 +135,29 @@ class PageRunTest {
                 .typeOn("B v1", "mmap va=2");
         assertThat(page.run().text().lines())
                 .endsWith("mmap", "fault mm=B va=v1 # va=v3", "ldg mm=B va=v1 = 0", "mmap mm=B va=2");
+    }
+
+    @Test
+    void eachPastedStepGetsTheChosenPageUnlessOneOfItsRowsNamesAnother() {
+        String pasted = "# ldg\n3 mmap\n    va=v2\nswapoff\n\u200b\nstg\ttag=1\tmm=A\nfinish";
+        Address address = new Address(StepText.of(""), /* at= */ 0, "B v1", pasted);
+        assertThat(Edits.change(address).text().text())
+                .isEqualTo("# ldg\n3 mmap mm=B\n    va=v2\nswapoff\n\u200b\nstg va=v1\ttag=1\tmm=A\nfinish\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        bounds order=2; bounds pages=1; bounds tags=4; mmap          | 2 | order=2 in line 1
+        bounds devices=2; # why; bounds slots=3                      | 3 | devices=2 in line 1
+        bounds ratio=4 regions=4+16:0+4/1; bounds pages=8            | 2 | regions=
+        profile scrub=on; bounds pages=24 ratio=4 regions=4+16:0+4/1 | 2 | scrub=on in line 1
+        bounds vas=0; bounds pages=4                                 | 1 | found '0'
+        """)
+    void ofTwoSettingsInConflictTheLowerIsMarked(String lines, int line, String reason) {
+        assertThat(withText(model(null), lines).run().marks()).singleElement().satisfies(mark -> {
+            assertThat(mark.line()).isEqualTo(line);
+            assertThat(mark.reasons().getFirst()).contains(reason);
+        });
     }
 
     @Test

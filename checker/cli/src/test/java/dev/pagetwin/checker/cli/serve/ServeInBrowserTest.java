@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.cli.serve;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
@@ -12,8 +13,10 @@ import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -23,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uses {@code pagetwin show --serve} in Chromium. */
 @Tag("browser")
@@ -42,50 +47,119 @@ class ServeInBrowserTest {
 
     private static Browser browser;
 
+    /** The server keeps no state, so each test that needs no design or file of its own uses this one. */
+    private static Server shared;
+
     @TempDir
     private Path temp;
 
-    private final StringWriter output = new StringWriter();
-    private final Interrupt interrupt = new Interrupt(new PrintWriter(output));
-    private Thread command;
+    private Server own;
+
+    private static final class Server {
+        private final StringWriter output = new StringWriter();
+        private final Interrupt interrupt = new Interrupt(new PrintWriter(output));
+        private final Thread command;
+
+        Server(Object... arguments) throws InterruptedException {
+            String[] words = Stream.concat(Stream.of("show", "--serve"), Stream.of(arguments))
+                    .map(Object::toString)
+                    .toArray(String[]::new);
+            PrintWriter out = new PrintWriter(output, true);
+            command = Thread.ofPlatform().start(() -> CliRun.exitCode(out, out, interrupt, words));
+            while (command.isAlive() && !output.toString().contains("Ctrl-C")) {
+                Thread.sleep(50);
+            }
+            assertThat(output.toString()).startsWith("Open ");
+        }
+
+        String address() {
+            return output.toString().split(" ")[1];
+        }
+
+        void stop() throws InterruptedException {
+            if (command.isAlive()) {
+                interrupt.request();
+                command.join();
+            }
+        }
+    }
 
     @BeforeAll
-    static void startBrowser() throws Exception {
+    static void start() throws Exception {
         browser = Browser.start(System.getProperty("pagetwin.browser", "chromium"), profile);
         browser.size(1280, 800);
+        shared = new Server();
     }
 
     @AfterAll
-    static void stopBrowser() {
+    static void stop() throws InterruptedException {
         if (browser != null) {
             browser.close();
+        }
+        if (shared != null) {
+            shared.stop();
         }
     }
 
     @AfterEach
-    void stopServer() throws InterruptedException {
-        if (command.isAlive()) {
-            interrupt.request();
-            command.join();
+    void stopOwnServer() throws InterruptedException {
+        if (own != null) {
+            own.stop();
         }
     }
 
     private void serve(Object... arguments) throws InterruptedException {
-        String[] words = Stream.concat(Stream.of("show", "--serve"), Stream.of(arguments))
-                .map(Object::toString)
-                .toArray(String[]::new);
-        PrintWriter out = new PrintWriter(output, true);
-        command = Thread.ofPlatform().start(() -> CliRun.exitCode(out, out, interrupt, words));
-        while (command.isAlive() && !output.toString().contains("Ctrl-C")) {
-            Thread.sleep(50);
-        }
-        assertThat(output.toString()).startsWith("Open ");
-        browser.open(output.toString().split(" ")[1]);
+        own = new Server(arguments);
+        open(own.address());
+    }
+
+    private static void open(String address) throws InterruptedException {
+        browser.open(address);
         awaitIdle();
     }
 
-    private void serveSteps(List<String> lines) throws Exception {
-        serve(Files.write(temp.resolve("a.steps"), lines));
+    private static void openSteps(List<String> lines) throws InterruptedException {
+        open(shared.address() + "?steps=" + URLEncoder.encode(String.join("\n", lines), UTF_8));
+    }
+
+    /** From now on, the page gets no answer but that of its poll until the test lets it through. */
+    private static void holdAnswers() {
+        browser.eval("""
+                window.held = [];
+                window.fetchAtOnce = window.fetch;
+                window.fetch = (url, options) => url === './version' ? fetchAtOnce(url, options)
+                    : new Promise(release => held.push({url, release})).then(() => fetchAtOnce(url, options));
+                0""");
+    }
+
+    private static void awaitHeld(String urlStart) throws InterruptedException {
+        browser.await("held.some(request => request.url.startsWith('" + urlStart + "'))");
+    }
+
+    private static void releaseHeld(String urlStart) throws InterruptedException {
+        awaitHeld(urlStart);
+        browser.eval(
+                "held.splice(held.findIndex(request => request.url.startsWith('" + urlStart + "')), 1)[0].release()");
+    }
+
+    private static void stopHolding() throws InterruptedException {
+        browser.eval("window.fetch = fetchAtOnce; held.forEach(request => request.release())");
+        awaitIdle();
+    }
+
+    private static void choosePage(String page) {
+        browser.eval("(menu => { menu.value = '" + page + "'; menu.dispatchEvent(new Event('change')); })"
+                + "(document.getElementById('page'))");
+    }
+
+    private static void paste(String text) {
+        browser.eval("(clipboardData => { clipboardData.setData('text/plain', " + new JsonPrimitive(text) + ");"
+                + "document.activeElement.dispatchEvent(new ClipboardEvent('paste', {clipboardData})); })"
+                + "(new DataTransfer())");
+    }
+
+    private static String valueOf(String id) {
+        return browser.eval("document.getElementById('" + id + "').value").getAsString();
     }
 
     private Path saveDesign(String restoreCondition) throws IOException {
@@ -114,23 +188,36 @@ class ServeInBrowserTest {
     }
 
     private static void enter(String... lines) throws InterruptedException {
+        for (String line : lines) {
+            enterWithoutWaiting(line);
+            awaitIdle();
+        }
+    }
+
+    private static void enterWithoutWaiting(String... lines) {
         browser.click("#line");
         for (String line : lines) {
             browser.type(line);
             browser.press("Enter");
         }
-        awaitIdle();
+    }
+
+    private static void removeSelectedLine() throws InterruptedException {
+        click("#lines [aria-current] .remove");
     }
 
     private static void reload() throws InterruptedException {
-        browser.open(browser.eval("location.href").getAsString());
-        awaitIdle();
+        open(browser.eval("location.href").getAsString());
     }
 
     private static void goBack(int linesThen) throws InterruptedException {
         browser.eval("history.back()");
-        browser.await("document.querySelectorAll('#lines .row .text').length === " + linesThen);
+        awaitLines(linesThen);
         awaitIdle();
+    }
+
+    private static void awaitLines(int count) throws InterruptedException {
+        browser.await("document.querySelectorAll('#lines .row .text').length === " + count);
     }
 
     private static List<String> lines() {
@@ -147,6 +234,10 @@ class ServeInBrowserTest {
         Path directory = Files.createTempDirectory(temp, "downloads");
         browser.downloadTo(directory);
         browser.click(button);
+        return awaitFile(directory, extension);
+    }
+
+    private static Path awaitFile(Path directory, String extension) throws InterruptedException {
         for (int tries = 0; tries < 2_000; tries++) {
             File[] files = directory.toFile().listFiles((_, name) -> name.endsWith(extension));
             if (files.length > 0 && files[0].length() > 0) {
@@ -159,8 +250,9 @@ class ServeInBrowserTest {
 
     @Test
     void laterStepsSurviveAnInsertionAReloadADownloadAndBack() throws Exception {
-        serve();
-        enter(RUN.toArray(String[]::new));
+        open(shared.address());
+        enterWithoutWaiting(RUN.toArray(String[]::new));
+        awaitIdle();
         click("#line-4 .pick");
         enter("fork");
         assertThat(lines()).containsSequence("stg tag=7", "fork", "reclaim.add-to-swap");
@@ -176,7 +268,7 @@ class ServeInBrowserTest {
 
     @Test
     void anyLineCanBeRemovedOrChangedAndAnImpossibleOneSaysWhatItNeeds() throws Exception {
-        serveSteps(RUN);
+        openSteps(RUN);
         click("#line-2 .pick");
         click("#line-2 .remove");
         assertThat(lines()).hasSize(RUN.size() - 1).endsWith("finish");
@@ -189,7 +281,7 @@ class ServeInBrowserTest {
         browser.type(" = ok");
         press("Enter");
         assertThat(lines().get(2)).isEqualTo("stg tag=7 = ok");
-        press("Delete");
+        removeSelectedLine();
         assertThat(lines()).hasSize(RUN.size() - 1).doesNotContain("stg tag=7 = ok");
         assertThat(browser.text("h1")).startsWith("PASS");
 
@@ -202,7 +294,7 @@ class ServeInBrowserTest {
     @Test
     void aWrongResultFailsAsInReplay() throws Exception {
         List<String> file = List.of("mmap mte=yes", "fault", "stg tag=7", "ldg = 3", "fork", "finish");
-        serveSteps(file);
+        openSteps(file);
         assertThat(browser.text("h1")).startsWith("FAIL line 4: ldg gives 7");
         assertThat(lines()).isEqualTo(file);
         CliRun replay = CliRun.of("replay", download("#download", ".steps"), "--out", temp);
@@ -242,7 +334,8 @@ class ServeInBrowserTest {
         click("#line-1 .pick");
         saveDesign(NEVER_RESTORES);
         awaitText("h1", "FAIL");
-        assertThat(browser.text("#lines .marked[aria-current]")).contains("unuse");
+        assertThat(browser.text("#lines .substep.marked")).contains("unuse");
+        assertThat(browser.text("#h-next")).isEqualTo("Insert after line 1");
         assertThat(browser.text("#detail")).contains("Breaks");
 
         click("#line-3 .pick");
@@ -254,39 +347,227 @@ class ServeInBrowserTest {
     }
 
     @Test
+    void deleteRemovesTheLineThatWasClickedWhileTheDesignLoaded() throws Exception {
+        serve(Files.write(temp.resolve("a.steps"), RUN), "--design", saveDesign(RESTORES));
+        holdAnswers();
+        saveDesign(NEVER_RESTORES);
+        awaitHeld("./?");
+        browser.click("#line-3 .pick");
+        stopHolding();
+        assertThat(browser.text("h1")).startsWith("FAIL");
+        press("Delete");
+        assertThat(lines()).hasSize(RUN.size() - 1).doesNotContain("stg tag=7");
+    }
+
+    /** The setting goes to the top, and so gives each line another number. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void deleteRemovesTheLineThatWasClickedWhileAnEditWasUnderWay(int answersBeforeDelete) throws Exception {
+        openSteps(List.of("mmap", "fault", "load # first", "load # second"));
+        holdAnswers();
+        enterWithoutWaiting("profile device=sync");
+        browser.click("#line-3 .pick");
+        if (answersBeforeDelete > 0) {
+            releaseHeld("./insert");
+            awaitHeld("./?");
+        }
+        if (answersBeforeDelete > 1) {
+            releaseHeld("./?");
+            awaitHeld("./next");
+        }
+        browser.press("Delete");
+        stopHolding();
+        assertThat(lines()).containsExactly("profile device=sync", "mmap", "fault", "load # second");
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    void linesThatTheServerHasNotSeenCanBeChangedRemovedAndFollowed() throws Exception {
+        openSteps(List.of("mmap", "fault"));
+        holdAnswers();
+        enterWithoutWaiting("bounds tags=4", "load # a", "load # b", "load # c");
+        browser.click("#line-3 .pick");
+        browser.press("Delete");
+        browser.click("#line-4 .pick");
+        browser.press("F2");
+        browser.type("2");
+        browser.press("Enter");
+        browser.click("#line-2 .pick");
+        browser.click("#next [data-line^=store]");
+        List<String> seen = lines();
+        assertThat(seen).hasSize(6).endsWith("load # a", "load # b2", "load # c");
+        assertThat(seen.get(2)).startsWith("store");
+        Path directory = Files.createTempDirectory(temp, "downloads");
+        browser.downloadTo(directory);
+        browser.click("#download");
+        enterWithoutWaiting("# later");
+        stopHolding();
+        assertThat(lines()).containsSubsequence(seen).hasSize(7);
+        assertThat(Files.readAllLines(awaitFile(directory, ".steps"))).isEqualTo(seen);
+    }
+
+    @Test
+    void anAnswerDoesNotScrollBackToTheSelection() throws Exception {
+        openSteps(Collections.nCopies(60, "# a line"));
+        holdAnswers();
+        enterWithoutWaiting("mmap");
+        browser.eval("document.getElementById('lines').scrollTop = 0");
+        stopHolding();
+        assertThat(browser.eval("document.getElementById('lines').scrollTop").getAsInt())
+                .isZero();
+    }
+
+    @Test
+    void changedPastedAndUnreachedLinesActOnThePageThatWasChosenThen() throws Exception {
+        open(shared.address());
+        enter("fork", "finish", "mmap mte=yes");
+        holdAnswers();
+        choosePage("B v0");
+        browser.press("F2");
+        browser.press("Enter");
+        paste("fault\nstg tag=7\n");
+        choosePage("A v1");
+        stopHolding();
+        assertThat(lines()).endsWith("mmap mm=B va=v0 mte=yes", "fault mm=B va=v0", "stg mm=B va=v0 tag=7");
+        assertThat(valueOf("page")).isEqualTo("A v1");
+
+        enter("finsh");
+        reload();
+        assertThat(valueOf("page")).isEqualTo("A v1");
+        choosePage("B v0");
+        enter("ldg");
+        assertThat(lines()).endsWith("finsh", "ldg mm=B va=v0");
+    }
+
+    @Test
+    void backBeforeAnAnswerUndoesOneEditAndForwardRepeatsIt() throws Exception {
+        open(shared.address());
+        choosePage("A v1");
+        enter("mmap");
+        holdAnswers();
+        enterWithoutWaiting("fault", "load");
+        browser.eval("history.back()");
+        awaitLines(3);
+        stopHolding();
+        assertThat(lines()).hasSize(3).endsWith("mmap mm=A va=v1", "fault mm=A va=v1");
+        browser.eval("history.forward()");
+        awaitText("#lines", "load mm=A va=v1");
+        goBack(3);
+        goBack(2);
+    }
+
+    @Test
+    void whatIsTypedOrPastedAfterAClickOnALineGoesToTheField() throws Exception {
+        openSteps(List.of("mmap", "# end"));
+        click("#line-1 .pick");
+        press("m", "u", "n", "m", "a", "p", "Enter");
+        assertThat(lines()).containsExactly("mmap", "munmap", "# end");
+        click("#line-1 .pick");
+        paste("fault");
+        press("Enter");
+        assertThat(lines()).containsExactly("mmap", "fault", "munmap", "# end");
+    }
+
+    @Test
+    void theAdvisedStepGoesBeforeTheRefusedLineAndTheHintWorks() throws Exception {
+        open(shared.address());
+        enter("mmap mte=yes", "stg tag=7");
+        assertThat(browser.text("#lines .marked")).contains("add 'fault' before");
+        assertThat(browser.text("#h-next")).isEqualTo("Insert before line 3");
+        assertThat(browser.text("#next [data-line^=fault]")).contains("fault mm=A va=v0");
+        enter("fault", "ldg = 7");
+        assertThat(lines()).endsWith("mmap mte=yes", "fault", "stg tag=7", "ldg = 7");
+
+        open(shared.address());
+        String hint =
+                browser.eval("document.getElementById('line').placeholder").getAsString();
+        enter(hint.split(": ")[1].split(", "));
+        assertThat(browser.text("h1")).startsWith("PASS");
+    }
+
+    @Test
+    void deleteInTheEmptyFieldAndEscapeDuringASearchLoseNothing() throws Exception {
+        openSteps(List.of("mmap", "fault"));
+        browser.click("#line");
+        press("Delete");
+        assertThat(lines()).hasSize(2);
+
+        holdAnswers();
+        browser.click("#search");
+        awaitHeld("./search");
+        browser.click("#line");
+        browser.type("stg");
+        press("Escape");
+        assertThat(browser.text("#news")).contains("cancelled");
+        assertThat(valueOf("line")).isEqualTo("stg");
+        stopHolding();
+    }
+
+    @Test
+    void whatASearchFindsGoesWhereItBeganAndLeavesTheSelection() throws Exception {
+        serve("unuse-forgets-restore");
+        List<String> before = lines();
+        int last = before.size();
+        click("#line-" + (last - 1) + " .pick");
+        holdAnswers();
+        browser.click("#search");
+        browser.click("#line-" + last + " .pick");
+        stopHolding();
+        awaitText("#news", "has found a failure");
+        assertThat(lines()).hasSizeGreaterThan(last).endsWith(before.getLast());
+        assertThat(lines().subList(0, last - 1)).isEqualTo(before.subList(0, last - 1));
+        assertThat(browser.text("#h-next")).isEqualTo("Insert after line " + lines().size());
+    }
+
+    @Test
+    void theLineThatIsWrongIsMarked() throws Exception {
+        open(shared.address());
+        enter("mmap", "fault", "madvise advice=pageout", "load");
+        assertThat(browser.text("h1")).startsWith("INCONCLUSIVE");
+        assertThat(browser.text("#lines .marked")).contains("madvise", "no effect", "changes nothing");
+        assertThat(browser.text("#line-5")).contains("gives 0");
+        assertThat(browser.accessibilityViolations()).isEmpty();
+
+        enter("lgd");
+        assertThat(browser.text("#line-6.marked")).contains("ldg?");
+        removeSelectedLine();
+        click("#line-0 .pick");
+        enter("bounds pages=1");
+        assertThat(browser.text("#lines .marked")).contains("bounds pages=1", "order=2 in line 1");
+    }
+
+    @Test
     void aBareStepActsOnTheChosenPage() throws Exception {
-        serve();
+        open(shared.address());
         enter("mmap mte=yes", "fault", "stg tag=7");
-        browser.eval("(menu => { menu.value = 'A v5'; menu.dispatchEvent(new Event('change')); })"
-                + "(document.getElementById('page'))");
+        choosePage("A v5");
         enter("ldg");
         assertThat(browser.text("#lines .marked")).contains("ldg mm=A va=v5", "is not possible");
-        press("Delete");
+        removeSelectedLine();
         enter("stg");
         assertThat(browser.text("#lines .marked")).contains("stg mm=A va=v5", "tag=");
-        press("Delete");
+        removeSelectedLine();
         enter("munmap");
         assertThat(browser.text("#lines .marked")).contains("munmap mm=A va=v5", "is not possible");
-        press("Delete");
+        removeSelectedLine();
         enter("ldg va=v0 = 7");
         assertThat(browser.text("h1")).startsWith("PASS");
     }
 
     @Test
     void everyLineMeansWhatItDoesInAStepFile() throws Exception {
-        serve();
+        open(shared.address());
         enter("mmap", "mmap va=1 len=1", "# a comment", "profile device=sync", "finsh");
         assertThat(browser.eval("document.querySelector('#steps').textContent").getAsString())
                 .contains("mte=no")
                 .doesNotContain("mte=yes");
         assertThat(lines()).containsSequence("profile device=sync", "mmap", "mmap va=1 len=1", "# a comment");
         assertThat(browser.text("#lines .marked")).contains("finsh", "finish?");
+        click("#lines .marked .pick");
         press("Delete", "Delete", "Delete", "Delete", "Delete");
 
         String file = Files.readString(EXAMPLES.resolve("swapoff.steps"));
-        browser.eval("(clipboardData => { clipboardData.setData('text/plain', " + new JsonPrimitive(file) + ");"
-                + "document.getElementById('line').dispatchEvent(new ClipboardEvent('paste', {clipboardData})); })"
-                + "(new DataTransfer())");
+        paste(file);
         enter("ldg = 7");
         assertThat(lines()).containsSequence(file.lines().toList()).endsWith("ldg = 7", "ldg = 7");
         assertThat(browser.text("h1")).startsWith("PASS").contains("still in progress: swapoff");
@@ -294,7 +575,7 @@ class ServeInBrowserTest {
 
     @Test
     void aDoubleClickIsOneStepAndOneEntryInTheHistory() throws Exception {
-        serveSteps(List.of("mmap mte=yes", "fault"));
+        openSteps(List.of("mmap mte=yes", "fault"));
         int entries = browser.eval("navigation.entries().length").getAsInt();
         browser.doubleClick("#next [data-line^=ldg]");
         awaitIdle();
@@ -313,11 +594,10 @@ class ServeInBrowserTest {
         }
         assertThat(lines()).hasSize(1);
 
-        stopServer();
+        own.stop();
         enter("fork");
         assertThat(browser.text("#error")).startsWith("The server has stopped.");
-        assertThat(browser.eval("document.getElementById('line').value").getAsString())
-                .isEqualTo("fork");
+        assertThat(valueOf("line")).isEqualTo("fork");
     }
 
     @Test
@@ -334,7 +614,6 @@ class ServeInBrowserTest {
         Path file = download("#download", ".cex");
         assertThat(file).content().contains("fork.copy-pte");
         assertThat(CliRun.of("replay", file).out()).contains("REPRODUCED");
-        assertThat(browser.requests())
-                .allMatch(request -> request.startsWith(output.toString().split(" ")[1]));
+        assertThat(browser.requests()).allMatch(request -> request.startsWith(own.address()));
     }
 }

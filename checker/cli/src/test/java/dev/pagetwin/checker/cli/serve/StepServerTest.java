@@ -132,7 +132,10 @@ class StepServerTest {
         assertThat(get("insert?steps=" + "x".repeat(Address.MAX_LENGTH - 3) + "&text=fork"))
                 .endsWith("expected at most 100000");
         assertThat(get("next?steps=" + "swapon%0A".repeat(1001))).contains("found 1001 steps, expected at most 1000");
-        assertThat(get("remove?steps=mmap&at=2")).endsWith("at: found '2', expected a line from 0 to 1");
+        assertThat(get("change?steps=mmap&at=2")).endsWith("at: found '2', expected a line from 0 to 1");
+        assertThat(get("insert?text=ldg&page=B+v0%0Afork"))
+                .startsWith("HTTP/1.1 400")
+                .contains("page: found");
     }
 
     @Test
@@ -159,10 +162,16 @@ class StepServerTest {
     }
 
     @Test
-    void aStepLeadsToTheAddressOfTheLongerRun() throws IOException {
-        assertThat(get("insert?steps=&text=mmap+mte=yes"))
-                .startsWith("HTTP/1.1 303")
-                .contains("Location: ./?steps=mmap+mte=yes%0A&at=1\r\n");
+    void anEditSaysWhereEachLineCameFrom() throws IOException {
+        assertThat(get("insert?steps=bounds+vas=2+tags=4%0Afault&text=ldg%0Abounds+vas=3"))
+                .endsWith("\nline 1 bounds tags=4\nline 4 bounds vas=3\nline 2 fault\nline 3 ldg\n");
+    }
+
+    @Test
+    void theFirstLineThatThePageHasNoRoomForIsMarked() throws IOException {
+        Document page = Jsoup.parse(get("?steps=bounds+mms=26+vas=4096+pages=4096%0Ammap%0Afault%0Aload"));
+        assertThat(page.select("h1[data-verdict]").text()).startsWith("INCONCLUSIVE");
+        assertThat(page.select("#lines .marked").eachAttr("id")).containsExactly("line-3");
     }
 
     @Test
