@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 
-/** Generates few test cases, in which any two values of two different parameters occur together. */
+/** Parameters whose values all go together. Their combinations are many, so the candidates for a row are drawn. */
 final class PairwiseTable {
     /** Trying more would gain little. */
     private static final int CANDIDATES_PER_ROW = 200;
@@ -35,25 +35,10 @@ final class PairwiseTable {
     }
 
     List<Row> generateRows(RandomNumbers random) {
-        BitSet uncovered = allPairs();
-        List<Row> rows = new ArrayList<>();
-        while (!uncovered.isEmpty()) {
-            int[] best = {};
-            BitSet coveredByBest = new BitSet();
-            // Keep drawing past the limit until a row covers something new.
-            for (int i = 0; i < CANDIDATES_PER_ROW || coveredByBest.isEmpty(); i++) {
-                int[] candidate = randomValueIndexes(random);
-                BitSet newlyCovered = pairsIn(candidate);
-                newlyCovered.and(uncovered);
-                if (newlyCovered.cardinality() > coveredByBest.cardinality()) {
-                    best = candidate;
-                    coveredByBest = newlyCovered;
-                }
-            }
-            rows.add(new Row(best));
-            uncovered.andNot(coveredByBest);
-        }
-        return rows;
+        return PairwiseSelection.chooseCovering(allPairs(), CANDIDATES_PER_ROW, _ -> {
+            int[] valueIndexes = randomValueIndexes(random);
+            return new PairwiseSelection.Candidate<>(new Row(valueIndexes), pairsIn(valueIndexes));
+        });
     }
 
     private int[] randomValueIndexes(RandomNumbers random) {
