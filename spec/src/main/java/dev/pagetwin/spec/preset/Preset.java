@@ -71,6 +71,10 @@ public record Preset(String name, String description, Bounds bounds, Set<String>
         this(name, description, bounds, Set.of(), disabled);
     }
 
+    public static Preset withAllOperations(String name, String description, Bounds bounds) {
+        return new Preset(name, description, bounds, OPTIONAL_PATHS, /* disabled= */ Set.of());
+    }
+
     // ---- what is enabled
 
     /** Whether a kernel path is enabled; some of its operations may still be disabled. */

@@ -35,7 +35,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -66,7 +65,7 @@ public record FrontEnds(Path temp) {
     public Map<String, Verdict> verdictsOfSteps(Bounds bounds, List<Op> ops, Design design) throws Exception {
         Map<String, Verdict> verdicts = new TreeMap<>();
         verdicts.put("step file", ofFile(stepFile(bounds, ops, design), design));
-        Preset preset = new Preset("steps", "given steps", bounds, Preset.OPTIONAL_PATHS, Set.of());
+        Preset preset = Preset.withAllOperations("steps", "given steps", bounds);
         RunSchedule schedule =
                 new RunSchedule(design, Compare.REFINEMENT, List.of(preset), List.of(new SeededBugRun(preset, ops)));
         verdicts.put(

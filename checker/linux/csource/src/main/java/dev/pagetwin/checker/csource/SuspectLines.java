@@ -13,7 +13,6 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Lists the C lines that only the failing step ran, or only it skipped, compared with passing steps of its kind from
@@ -92,12 +91,8 @@ final class SuspectLines {
     }
 
     private void runRandomTests() {
-        Preset allKindsOfStep = new Preset(
-                /* name= */ "any",
-                /* description= */ "all operations",
-                bounds,
-                Preset.OPTIONAL_PATHS,
-                /* disabled= */ Set.of());
+        Preset allKindsOfStep =
+                Preset.withAllOperations(/* name= */ "any", /* description= */ "all operations", bounds);
         Generator generator = new Generator(allKindsOfStep);
         for (int seed = 0; seed < RANDOM_RUNS; seed++) {
             Twin twin = new Twin(bounds, design, compare, RunObserver.NONE);

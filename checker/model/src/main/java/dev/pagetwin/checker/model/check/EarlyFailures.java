@@ -25,7 +25,6 @@ import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -52,13 +51,9 @@ public final class EarlyFailures {
     }
 
     private static RunResult shrinkAndReport(ReferenceBug bug, FailureWriter writer, RunContext context) {
-        // The shrinker needs a preset. Make one with the failure's bounds, in which no operation is disabled.
-        Preset preset = new Preset(
-                PLACEHOLDER_NAME,
-                /* description= */ "the bounds of a failure",
-                bug.bounds(),
-                /* paths= */ Preset.OPTIONAL_PATHS,
-                /* disabled= */ Set.of());
+        // The shrinker needs a preset.
+        Preset preset =
+                Preset.withAllOperations(PLACEHOLDER_NAME, /* description= */ "the bounds of a failure", bug.bounds());
         RandomSearch.FailingRun found =
                 new RandomSearch.FailingRun(preset, bug.run().ops(), bug.run().failure());
         Counterexample cex = Watchdog.watch(() -> new RandomFailureShrinker(context.seed(), context.stop())

@@ -14,7 +14,6 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
-import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -37,12 +36,7 @@ public final class LastFailure {
             return null;
         }
         // Shrink again: the steps may now show another bug, which needs only some of them.
-        Preset preset = new Preset(
-                last.preset(),
-                "counterexample bounds",
-                failed.bounds(),
-                Preset.OPTIONAL_PATHS,
-                /* disabled= */ Set.of());
+        Preset preset = Preset.withAllOperations(last.preset(), "counterexample bounds", failed.bounds());
         RandomSearch.FailingRun found = new RandomSearch.FailingRun(preset, failed.ops(), divergence);
         Counterexample shrunk = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrink(design, failed.compare(), found)

@@ -27,7 +27,6 @@ import dev.pagetwin.spec.preset.Preset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
 
 /** Runs a hand-written list of steps and the cleanup on the twin. A failure is shrunk and written to a file. */
 public final class StepFileRunner {
@@ -125,12 +124,8 @@ public final class StepFileRunner {
         List<String> notes = diverged.inCleanup()
                 ? Wrap.words("", "The steps of " + name + " fail in " + FailureResults.CLEANUP_EXPLANATION)
                 : List.of();
-        Preset preset = new Preset(
-                /* name= */ String.valueOf(Path.of(name).getFileName()),
-                /* description= */ name,
-                diverged.bounds(),
-                /* paths= */ Preset.OPTIONAL_PATHS,
-                /* disabled= */ Set.of());
+        Preset preset = Preset.withAllOperations(
+                /* name= */ String.valueOf(Path.of(name).getFileName()), /* description= */ name, diverged.bounds());
         Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrinkWithSameOperationKinds(
                         design, compare, new RandomSearch.FailingRun(preset, failed.ops(), failed.failure()))

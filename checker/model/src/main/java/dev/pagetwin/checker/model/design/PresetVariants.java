@@ -59,12 +59,7 @@ public final class PresetVariants {
         int swapSlots = bounds.slots() + bounds.devices() * largeFolioPages;
         Bounds wider =
                 bounds.withOffsets(shmemFilePages).withPages(frames).withSizes(processes, virtualPages, swapSlots);
-        return new Preset(
-                preset.name(),
-                preset.description(),
-                wider,
-                /* paths= */ Preset.OPTIONAL_PATHS,
-                /* disabled= */ Set.of());
+        return Preset.withAllOperations(preset.name(), preset.description(), wider);
     }
 
     /**

@@ -24,7 +24,6 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
-import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Turns a failing run into a {@link Counterexample}. A draft is one in which some fields are still to be filled. */
@@ -80,7 +79,7 @@ public final class CounterexampleDrafts {
     }
 
     static Preset presetWithAllOperations(Counterexample cex) {
-        return new Preset(cex.preset(), "counterexample bounds", cex.bounds(), Preset.OPTIONAL_PATHS, Set.of());
+        return Preset.withAllOperations(cex.preset(), "counterexample bounds", cex.bounds());
     }
 
     static Counterexample withHarmAndDescription(

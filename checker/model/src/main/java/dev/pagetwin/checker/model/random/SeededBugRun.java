@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /** A counterexample's steps. Some design once went wrong there, so the search explores the states around them. */
 public record SeededBugRun(Preset preset, List<Op> ops) {
@@ -20,7 +19,7 @@ public record SeededBugRun(Preset preset, List<Op> ops) {
     public static SeededBugRun fromCounterexample(Counterexample cex) {
         Preset named = Presets.named(cex.preset());
         Preset preset = named == null
-                ? new Preset(cex.preset(), cex.title(), cex.bounds(), Preset.OPTIONAL_PATHS, Set.of())
+                ? Preset.withAllOperations(cex.preset(), cex.title(), cex.bounds())
                 : named.withBounds(cex.bounds());
         return new SeededBugRun(preset, cex.allOps());
     }

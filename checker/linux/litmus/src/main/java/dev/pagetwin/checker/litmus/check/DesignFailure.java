@@ -13,7 +13,6 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
-import java.util.Set;
 
 /** A run of a litmus test in which a design diverges from the specification. */
 public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.FailedRun run) {
@@ -37,7 +36,7 @@ public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.Failed
 
     /** @throws ReferenceBug if the reference implementation fails the same steps */
     public Counterexample shrunk(Design design, Compare compare, Stop stop) {
-        Preset preset = new Preset(test.fileName(), test.name(), run.bounds(), Preset.OPTIONAL_PATHS, Set.of());
+        Preset preset = Preset.withAllOperations(test.fileName(), test.name(), run.bounds());
 
         return new RandomFailureShrinker(0, stop)
                 .shrinkWithSameOperationKinds(

@@ -17,7 +17,6 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -82,8 +81,7 @@ public final class ActivityRun {
     }
 
     private static Preset presetWithAllOperations(Bounds bounds) {
-        return new Preset(
-                "whole-calls", "histories of whole calls", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
+        return Preset.withAllOperations("whole-calls", "histories of whole calls", bounds);
     }
 
     public void run() {

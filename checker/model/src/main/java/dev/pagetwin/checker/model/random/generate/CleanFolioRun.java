@@ -26,7 +26,6 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -79,8 +78,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
                         Profile.DEFAULT)
                 .withOrder(folioOrder(ptesPerBlock))
                 .withCont(ptesPerBlock);
-        return new Preset(
-                "clean-folio", "races with a clean folio", bounds, Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
+        return Preset.withAllOperations("clean-folio", "races with a clean folio", bounds);
     }
 
     /** Together the calls apply the PTE helpers to one PTE, to whole blocks, and to partial blocks at both ends. */

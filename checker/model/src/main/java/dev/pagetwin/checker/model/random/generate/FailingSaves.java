@@ -14,7 +14,6 @@ import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -45,8 +44,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
                 .withOrder(2);
         return Stream.of(privatePage, shmemPage, largeFolio)
                 .filter(bounds -> design.skipReason(bounds) == null)
-                .map(bounds -> new Preset(
-                        "failing-saves", "each allocation of a save", bounds, Preset.OPTIONAL_PATHS, Set.of()))
+                .map(bounds -> Preset.withAllOperations("failing-saves", "each allocation of a save", bounds))
                 .map(preset -> new FailingSaves(DesignPresets.withProfileOfDesign(preset, design)))
                 .toList();
     }

@@ -95,8 +95,7 @@ record InterruptedRunSelector(Design design) {
 
     private Preset presetOf(RaceSituation situation) {
         String name = "races-" + Output.lowerCaseName(situation.memory()).replace('_', '-');
-        Preset withAllOperations = new Preset(
-                name, "short interruptions", situation.bounds(), Preset.OPTIONAL_PATHS, /* disabled= */ Set.of());
+        Preset withAllOperations = Preset.withAllOperations(name, "short interruptions", situation.bounds());
         return DesignPresets.withProfileOfDesign(withAllOperations, design);
     }
 

@@ -15,7 +15,6 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Steps from boot that set up a relation between sizes or numbers, which independent random choices seldom meet. */
@@ -32,8 +31,7 @@ public record Opening(Preset preset, List<Op> ops) {
     }
 
     public static Opening on(String name, Bounds bounds, List<Op> ops) {
-        return new Opening(
-                new Preset(name, "a relation of sizes or numbers", bounds, Preset.OPTIONAL_PATHS, Set.of()), ops);
+        return new Opening(Preset.withAllOperations(name, "a relation of sizes or numbers", bounds), ops);
     }
 
     /** One machine each for a folio that is smaller than a contpte block, as large, and larger. */

@@ -23,7 +23,6 @@ import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.List;
-import java.util.Set;
 
 /** Lets each caller of the hooks for a copy meet each kind of source. Random steps reach some only with luck. */
 record PageCopies(Preset preset) implements ExhaustiveRun {
@@ -74,7 +73,7 @@ record PageCopies(Preset preset) implements ExhaustiveRun {
         if (design.skipReason(bounds) != null) {
             return List.of();
         }
-        Preset preset = new Preset("page-copies", "each copy of a page", bounds, Preset.OPTIONAL_PATHS, Set.of());
+        Preset preset = Preset.withAllOperations("page-copies", "each copy of a page", bounds);
         return List.of(new PageCopies(DesignPresets.withProfileOfDesign(preset, design)));
     }
 

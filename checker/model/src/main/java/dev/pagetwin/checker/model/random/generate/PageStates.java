@@ -60,7 +60,6 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -151,7 +150,7 @@ record PageStates(Preset preset, State state, boolean isLarge, boolean isRaced) 
             return List.of();
         }
         Preset preset = DesignPresets.withProfileOfDesign(
-                new Preset("page-states", "each call on each page", bounds, Preset.OPTIONAL_PATHS, Set.of()), design);
+                Preset.withAllOperations("page-states", "each call on each page", bounds), design);
         List<PageStates> runs = new ArrayList<>();
         for (State state : State.values()) {
             for (boolean isLarge : List.of(false, true)) {

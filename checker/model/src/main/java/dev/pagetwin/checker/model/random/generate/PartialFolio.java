@@ -17,7 +17,6 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
  * A start for random runs: a tagged large folio with one page dropped or replaced. It exposes code that assumes all
@@ -55,10 +54,7 @@ public record PartialFolio(Preset preset, List<Op> ops) {
                         Profile.DEFAULT)
                 .withOrder(order)
                 .withCont(contPtes);
-        Set<String> allOptionalOperations = Preset.OPTIONAL_PATHS;
-        Set<String> disabledOperations = Set.of();
-        return new Preset(
-                "partial-folio", "a folio that lacks a page", bounds, allOptionalOperations, disabledOperations);
+        return Preset.withAllOperations("partial-folio", "a folio that lacks a page", bounds);
     }
 
     private static List<Op> stepsToDrop(int order, Va dropped) {

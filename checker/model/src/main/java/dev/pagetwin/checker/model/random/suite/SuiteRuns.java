@@ -26,7 +26,6 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -53,12 +52,7 @@ final class SuiteRuns {
     }
 
     static Preset presetWithAllOperations(String name, Bounds bounds) {
-        return new Preset(
-                name,
-                "a machine for tests of the implementation",
-                bounds,
-                Preset.OPTIONAL_PATHS,
-                /* disabled= */ Set.of());
+        return Preset.withAllOperations(name, "a machine for tests of the implementation", bounds);
     }
 
     void addFirstRuns(RunSchedule schedule, int count) {

@@ -23,7 +23,6 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -105,7 +104,7 @@ class RareCallsTest {
 
     @Test
     void onlyTheShorterRunIsCalledTheShortest() {
-        Preset preset = new Preset("test", "with MADV_FREE", BOUNDS, Preset.OPTIONAL_PATHS, Set.of());
+        Preset preset = Preset.withAllOperations("test", "with MADV_FREE", BOUNDS);
         Counterexample shortest = ExhaustiveTraceSimplifier.toCounterexample(
                 LEAK.design(), Compare.STATE, LEAK, preset, endingInMadvFree());
         assertThat(shortest.ops()).isEqualTo(endingInMadvFree());
