@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.cli;
 
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.FileWatch;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.design.DesignSource;
 import java.io.IOException;
@@ -17,82 +18,55 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Detects saves of a design by polling a stamp of each file: inode number, size and change time. File system events
- * would be lost when a parent directory moves or a symbolic link is retargeted. Not thread-safe.
+ * The files of a design, for {@link FileWatch}. Each poll lists them again, since file system events would be lost when
+ * a parent directory moves or a symbolic link is retargeted. Not thread-safe.
  */
 final class DesignSaves {
-    /** A save counts as complete once the files stay the same for this long. */
     static final Duration POLL_INTERVAL = Duration.ofMillis(150);
 
     private static final Pattern CLASS_OR_JAR = Pattern.compile(".*\\.(class|jar|JAR)");
     private static final Pattern PACKAGE_NAME = Pattern.compile("\\p{javaJavaIdentifierPart}+");
 
-    private final List<Path> watchedPaths;
-
-    private final Set<Path> sourceDirectories = new LinkedHashSet<>();
-
-    /** The stamp that each file had before this round read it. */
-    private final Map<Path, String> initialStamps = new HashMap<>();
-
-    /** A file stays here even if it returns to its initial state. */
-    private final Set<Path> changed = new TreeSet<>();
+    private final Set<Path> sourceDirectories;
+    private final FileWatch<Path> watch;
 
     DesignSaves(List<Path> watchedPaths) {
-        this.watchedPaths = watchedPaths;
+        Set<Path> directories = new LinkedHashSet<>();
+        this.sourceDirectories = directories;
+        this.watch = new FileWatch<>(POLL_INTERVAL, () -> stampAll(watchedPaths, directories));
     }
 
     void beginRound() {
         sourceDirectories.clear();
-        changed.clear();
-        initialStamps.clear();
-        initialStamps.putAll(stampAll());
+        watch.begin();
     }
 
     /** Call this before the files are compiled, so that no save is missed. */
     void watchSourceDirectory(Path directory) {
         if (sourceDirectories.add(directory)) {
-            stamp(sourcesIn(directory)).forEach(initialStamps::putIfAbsent);
+            watch.addInitialStamps(stamp(sourcesIn(directory)));
         }
     }
 
-    /** Once true, it stays true until the next round. */
     boolean hasChanged() {
-        poll();
-        return !changed.isEmpty();
+        return watch.hasChanged();
     }
 
-    /** Returns the changed files once a save is complete, or none if the command is stopped first. */
+    /** Returns the names of the changed files once a save is complete, or none if the command is stopped first. */
     List<String> awaitSave(Stop stop) {
-        Map<Path, String> latest = poll();
-        while (!stop.shouldStop()) {
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-            Map<Path, String> earlier = latest;
-            latest = poll();
-            boolean isStable = latest.equals(earlier);
-            if (isStable && !changed.isEmpty()) {
-                return changed.stream().map(Directories::name).distinct().toList();
-            }
-        }
-        return List.of();
+        return watch.awaitSave(stop).stream()
+                .sorted()
+                .map(Directories::name)
+                .distinct()
+                .toList();
     }
 
-    private Map<Path, String> poll() {
-        Map<Path, String> now = stampAll();
-        Stream.concat(now.keySet().stream(), initialStamps.keySet().stream())
-                .filter(file -> !Objects.equals(now.get(file), initialStamps.get(file)))
-                .forEach(changed::add);
-        return now;
-    }
-
-    private Map<Path, String> stampAll() {
+    private static Map<Path, String> stampAll(List<Path> watchedPaths, Set<Path> sourceDirectories) {
         List<Path> files = new ArrayList<>();
         for (Path path : watchedPaths) {
             files.addAll(Files.isDirectory(path) ? classesAndJarsBelow(path) : List.of(path));
@@ -103,14 +77,8 @@ final class DesignSaves {
 
     private static Map<Path, String> stamp(List<Path> files) {
         Map<Path, String> stamps = new HashMap<>();
-        for (Path file : files) {
-            try {
-                stamps.put(
-                        file, Files.readAttributes(file, "unix:ino,size,ctime").toString());
-            } catch (IOException missing) {
-                continue;
-            }
-        }
+        files.forEach(file -> stamps.put(file, FileWatch.stampOf(file)));
+        stamps.values().removeIf(String::isEmpty);
         return stamps;
     }
 

@@ -1,105 +1,111 @@
 package dev.pagetwin.checker.linux.cli.watch;
 
+import dev.pagetwin.checker.common.host.FileWatch;
 import dev.pagetwin.checker.common.stop.Stop;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/**
- * Detects saves for {@code run --watch}, by the stamps of {@link WatchedFiles} and, for a tree's sources, by
- * {@link TreeWatch}.
- */
+/** The files of {@code run --watch}, for {@link FileWatch}. A tree is too large to poll, so inotify reports on it. */
 final class Saves implements AutoCloseable {
-    /** A save is reported after this much quiet, since it may take several writes, and a git checkout many. */
     private static final Duration QUIET_PERIOD = Duration.ofMillis(100);
 
-    private final WatchedFiles files;
-
-    private final @Nullable TreeWatch treeWatch;
-
-    /** The stamps from before the last run, so that a save during a run is noticed afterwards. */
-    private Stamps stampsOfLastRun = new Stamps(Map.of(), Map.of());
+    private final Stamps stamps;
+    private final FileWatch<Input> watch;
 
     record Changes(List<Path> tests, SortedSet<Path> kernelFiles) {}
 
-    private record Stamps(Map<Path, String> tests, Map<Path, String> kernelFiles) {}
+    private record Input(Path path, boolean isTest) {}
 
     Saves(Watch.Inputs inputs) {
-        Path linux = inputs.tree();
-        this.files = new WatchedFiles(inputs);
-        this.treeWatch = linux == null ? null : new TreeWatch(linux);
+        this.stamps = new Stamps(inputs);
+        this.watch = new FileWatch<>(QUIET_PERIOD, stamps::poll);
     }
 
     void start() {
-        stampsOfLastRun = takeStamps();
+        stamps.stampFiles();
+        watch.begin();
     }
 
     List<Path> tests() {
-        return List.copyOf(stampsOfLastRun.tests().keySet());
+        return stamps.ofFiles.keySet().stream()
+                .filter(Input::isTest)
+                .map(Input::path)
+                .toList();
     }
 
     /** Returns null if the user interrupts. */
     @Nullable
     Changes await(Stop stop) {
-        SortedSet<Path> changedSources = new TreeSet<>();
-        Stamps latest = stampsOfLastRun;
-        while (!stop.shouldStop()) {
-            Stamps beforePause = latest;
-            LockSupport.parkNanos(QUIET_PERIOD.toNanos());
-            List<Path> changedDuringPause = treeWatch == null ? List.of() : treeWatch.takeChangedSources();
-            changedSources.addAll(changedDuringPause);
-            if (files.pollForChanges()) {
-                latest = takeStamps();
-            }
-            boolean wasQuiet = changedDuringPause.isEmpty() && latest.equals(beforePause);
-            boolean hasChangedSinceLastRun = !changedSources.isEmpty() || !latest.equals(stampsOfLastRun);
-            if (wasQuiet && hasChangedSinceLastRun) {
-                Changes saved = changesSinceLastRun(latest, changedSources);
-                stampsOfLastRun = latest;
-                // If the user has only deleted a test, there is nothing to run.
-                if (!saved.tests().isEmpty() || !saved.kernelFiles().isEmpty()) {
-                    return saved;
-                }
+        for (Set<Input> saved = watch.awaitSave(stop); !saved.isEmpty(); saved = watch.awaitSave(stop)) {
+            Changes changes = changesOf(saved);
+            // If the user has only deleted a test, there is nothing to run.
+            if (!changes.tests().isEmpty() || !changes.kernelFiles().isEmpty()) {
+                return changes;
             }
         }
         return null;
     }
 
-    private Stamps takeStamps() {
-        Map<Path, String> tests = files.stampTests();
-        List<Path> gitHeadFiles = treeWatch == null ? List.of() : treeWatch.headFiles();
-        return new Stamps(tests, files.stampKernelFiles(gitHeadFiles));
+    private Changes changesOf(Set<Input> saved) {
+        return new Changes(
+                tests().stream()
+                        .filter(test -> saved.contains(new Input(test, /* isTest= */ true)))
+                        .toList(),
+                new TreeSet<>(saved.stream()
+                        .filter(input -> !input.isTest())
+                        .map(Input::path)
+                        .toList()));
     }
 
-    private Changes changesSinceLastRun(Stamps latest, SortedSet<Path> changedSources) {
-        SortedSet<Path> kernelFiles = new TreeSet<>(changedSources);
-        kernelFiles.addAll(newOrChanged(stampsOfLastRun.kernelFiles(), latest.kernelFiles()));
-        // The reverse comparison finds deleted files. Deleting a patch changes the kernel too.
-        kernelFiles.addAll(newOrChanged(latest.kernelFiles(), stampsOfLastRun.kernelFiles()));
-        return new Changes(newOrChanged(stampsOfLastRun.tests(), latest.tests()), kernelFiles);
-    }
+    private static final class Stamps {
+        private final WatchedFiles files;
+        private final @Nullable TreeWatch treeWatch;
+        private final Map<Input, String> ofFiles = new LinkedHashMap<>();
 
-    private static List<Path> newOrChanged(Map<Path, String> before, Map<Path, String> after) {
-        List<Path> changed = new ArrayList<>();
-        after.forEach((path, stamp) -> {
-            if (!stamp.equals(before.get(path))) {
-                changed.add(path);
+        /** The stamp of a source is the number of the last event that named it. */
+        private final Map<Input, String> ofSources = new HashMap<>();
+
+        private long events;
+
+        Stamps(Watch.Inputs inputs) {
+            Path linux = inputs.tree();
+            this.files = new WatchedFiles(inputs);
+            this.treeWatch = linux == null ? null : new TreeWatch(linux);
+        }
+
+        Map<Input, String> poll() {
+            for (Path source : treeWatch == null ? List.<Path>of() : treeWatch.takeChangedSources()) {
+                ofSources.put(new Input(source, /* isTest= */ false), String.valueOf(++events));
             }
-        });
-        return changed;
+            if (files.pollForChanges()) {
+                stampFiles();
+            }
+            Map<Input, String> now = new HashMap<>(ofFiles);
+            ofSources.forEach((source, stamp) -> now.merge(source, stamp, String::concat));
+            return now;
+        }
+
+        void stampFiles() {
+            ofFiles.clear();
+            files.stampTests().forEach((test, stamp) -> ofFiles.put(new Input(test, /* isTest= */ true), stamp));
+            files.stampKernelFiles(treeWatch == null ? List.of() : treeWatch.headFiles())
+                    .forEach((file, stamp) -> ofFiles.put(new Input(file, /* isTest= */ false), stamp));
+        }
     }
 
     @Override
     public void close() {
-        files.close();
-        if (treeWatch != null) {
-            treeWatch.close();
+        stamps.files.close();
+        if (stamps.treeWatch != null) {
+            stamps.treeWatch.close();
         }
     }
 }

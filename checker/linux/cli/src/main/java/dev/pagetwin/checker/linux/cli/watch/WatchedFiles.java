@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.cli.watch;
 
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.host.FileWatch;
 import dev.pagetwin.checker.linux.guest.setup.BuiltKernel;
 import dev.pagetwin.checker.linux.series.kbuild.program.LocalHeaders;
 import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
@@ -16,10 +17,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * Stamps the files of {@code run --watch} with inode, size and change time, which every save changes, in place or by
- * rename. Stamping also watches their directories, for {@link #pollForChanges}.
- */
+/** Stamps the files of {@code run --watch}. Stamping also watches their directories, for {@link #pollForChanges}. */
 final class WatchedFiles implements AutoCloseable {
     /** In a directory of patches, other files are ignored, since pagetwin may write its own output there. */
     private static final Pattern PATCH_FILE_NAME = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
@@ -114,7 +112,7 @@ final class WatchedFiles implements AutoCloseable {
         events.watch(Directories.parent(file));
         try {
             events.watch(Directories.parent(file.toRealPath()));
-            return Files.readAttributes(file, "unix:ino,size,ctime").toString();
+            return FileWatch.stampOf(file);
         } catch (IOException missing) {
             return "";
         }
