@@ -803,7 +803,8 @@
         <groups>nightly</groups>
         <forkCount>2</forkCount>
         <test.jit>${test.jit.long}</test.jit>
-        <excludedGroups/>
+        <!-- The profile browser runs its long tests itself. -->
+        <excludedGroups>browser</excludedGroups>
       </properties>
     </profile>
     <profile>

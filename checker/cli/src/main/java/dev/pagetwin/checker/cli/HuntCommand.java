@@ -6,7 +6,6 @@ import dev.pagetwin.checker.cli.options.Converters;
 import dev.pagetwin.checker.cli.options.Names;
 import dev.pagetwin.checker.cli.options.Reports;
 import dev.pagetwin.checker.cli.options.SeedOptions;
-import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
@@ -17,14 +16,12 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Minimal;
-import dev.pagetwin.checker.model.check.FailureResults;
+import dev.pagetwin.checker.model.check.ReplayPages;
 import dev.pagetwin.checker.model.explain.SeededBugSearch;
 import dev.pagetwin.checker.model.explain.SeededBugSearch.SearchedBug;
 import dev.pagetwin.checker.model.report.HuntReport;
 import dev.pagetwin.checker.model.report.Locations;
-import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.ReplayCommands;
-import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.report.html.HuntPage;
 import dev.pagetwin.checker.model.report.html.Throughput;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -232,12 +229,9 @@ final class HuntCommand extends Command {
         private static TestResult withLinksTo(Path file, TestResult test, SeededBug bug, Counterexample cex) {
             String replayCommand = ReplayCommands.forCexFile(
                     cex, bug.design(), file.toAbsolutePath().normalize().toString());
-            // The HTML page reruns the steps with every state recorded, so it is built on demand.
             return test.withCounterexample(file)
                     .withLocation(Locations.of(cex, file.toString()))
-                    .withHtml(
-                            () -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replayCommand)
-                                    .html());
+                    .withHtml(ReplayPages.ofFailure(cex, bug.design(), replayCommand));
         }
 
         void addMissed(HuntReport.Row row) {
@@ -259,15 +253,8 @@ final class HuntCommand extends Command {
                     .toList();
             HuntReport report = new HuntReport(randomSeed, rows, interruptedIds);
             interruptedIds.forEach(id -> tests.add(testOfMissedBug(id, "interrupted")));
-            List<RunPage.CexLink> links = rows.stream()
-                    .flatMap(row -> FailureResults.linksToPage(row.search().counterexample()).stream())
-                    .toList();
             return new RunResult(
-                    tests,
-                    report.lines(),
-                    report.conclusion(),
-                    report.json(),
-                    lastLine -> HuntPage.of(report, links, throughput).html(lastLine));
+                    tests, report.lines(), report.conclusion(), report.json(), HuntPage.of(report, throughput));
         }
     }
 }

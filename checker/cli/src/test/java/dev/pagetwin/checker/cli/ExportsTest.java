@@ -159,8 +159,10 @@ class ExportsTest {
                 "--counterexamples",
                 temp);
         assertThat(result.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(names(temp.resolve("pages"))).hasSize(3).contains("index.html");
-        assertThat(temp.resolve("pages/index.html")).content().contains("Race coverage", "Properties reached");
+        assertThat(names(temp.resolve("pages")))
+                .as("the index, a report of each failure, and the new counterexample")
+                .hasSize(4)
+                .contains("index.html");
         Element suite = (Element) xml(temp.resolve("junit.xml")).getFirstChild().getNextSibling();
         assertThat(suite.getAttribute("failures"))
                 .as("the random search and the replay")

@@ -256,10 +256,10 @@ public final class Reports {
         reportFiles(report).forEach((file, text) -> replaceReport(file, text.get(), /* isPage= */ false));
         Path place = html;
         if (place != null && Files.exists(place.resolve(RunPage.FILE))) {
-            replaceReport(place.resolve(RunPage.FILE), report.indexHtml(Map.of()), /* isPage= */ true);
+            replaceReport(place.resolve(RunPage.FILE), report.indexHtml(), /* isPage= */ true);
         } else if (place != null && Files.isRegularFile(place)) {
             // The --html of show names a file.
-            replaceReport(place, report.indexHtml(Map.of()), /* isPage= */ true);
+            replaceReport(place, report.indexHtml(), /* isPage= */ true);
         }
     }
 

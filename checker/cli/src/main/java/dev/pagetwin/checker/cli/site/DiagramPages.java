@@ -9,7 +9,6 @@ import dev.pagetwin.checker.model.report.diagram.Projection;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import dev.pagetwin.checker.model.report.diagram.Sighting;
 import dev.pagetwin.checker.model.report.html.PassingRun;
-import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +17,7 @@ import java.util.stream.Collectors;
 
 /**
  * Generates a page for each arrow of the state diagrams, and for each trace: a shortest run in which one operation
- * takes that arrow. The views are records that the HTML templates read.
+ * takes that arrow, as a {@link TaggedExample}. The views are records that the HTML templates read.
  */
 final class DiagramPages {
     private final SitePages pages;
@@ -33,7 +32,7 @@ final class DiagramPages {
 
     record LinuxCalls(String kernel, String calls) {}
 
-    record OperationView(RuleView rule, ArrowTrace trace, String tracePage, List<String> steps, String seen) {}
+    record OperationView(RuleView rule, ArrowTrace trace, RulePages.ExampleView example, String seen) {}
 
     DiagramPages(SitePages pages, RulePages rulePages, RecordedArrows recorded) {
         this.pages = pages;
@@ -47,6 +46,10 @@ final class DiagramPages {
             arrowViews.add(addOperationsOf(arrow));
         }
         List<String> introduction = diagram.introduction().lines().toList();
+        pages.addToSearch(
+                new Link(diagram.title(), SpecSite.INDEX + "#" + diagram.id()),
+                /* function= */ "",
+                String.join(" ", introduction));
         List<String> mermaid = new Flowcharts(recorded).mermaid(diagram).lines().toList();
         DiagramView view = new DiagramView(diagram, introduction, mermaid, List.copyOf(arrowViews));
         for (ArrowView arrowView : arrowViews) {
@@ -93,11 +96,14 @@ final class DiagramPages {
         String page = "traces/" + arrow.id() + "-" + name + ".html";
         RuleView rule = rulePages.addRuleOnce(trace.operation());
         List<Link> owners = List.of(new Link(titleOf(arrow), pageOf(arrow) + "#" + name), rule.link());
-        PassingRun run = PassingRun.of(trace.preset(), trace.steps());
-        addTrace(page, titleOf(arrow) + ", by " + name, run, arrow.diagram(), owners);
-        List<String> steps =
-                trace.steps().stream().map(op -> Ops.kindOf(op).name()).toList();
-        return new OperationView(rule, trace, page, steps, recorded.releasesThatTook(arrow, name));
+        TaggedExample example = TaggedExample.of(
+                trace.preset(),
+                trace.steps(),
+                (run, step) -> arrowsOf(run, step).contains(arrow));
+        addTrace(page, titleOf(arrow) + ", by " + name, example.run(), arrow.diagram(), owners);
+        RulePages.ExampleView view = RulePages.ExampleView.of(page, example);
+        rulePages.offerExample(trace, view);
+        return new OperationView(rule, trace, view, recorded.releasesThatTook(arrow, name));
     }
 
     void addTrace(String page, String title, PassingRun run, Diagram diagram, List<Link> owners) {
@@ -111,10 +117,12 @@ final class DiagramPages {
         pages.addRun(page, run.html(title, remarks), owners);
     }
 
+    private static List<Arrow> arrowsOf(PassingRun run, int step) {
+        return Projection.of(run.recording(), step - 1).arrowsTo(Projection.of(run.recording(), step));
+    }
+
     private static String arrowsTakenBy(PassingRun run, int step, Diagram diagram) {
-        Projection before = Projection.of(run.recording(), step - 1);
-        Projection after = Projection.of(run.recording(), step);
-        return before.arrowsTo(after).stream()
+        return arrowsOf(run, step).stream()
                 .filter(arrow -> arrow.diagram() == diagram)
                 .map(Arrow::label)
                 .collect(Collectors.joining("; "));

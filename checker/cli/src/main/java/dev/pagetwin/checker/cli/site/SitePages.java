@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.cli.site;
 
 import dev.pagetwin.checker.common.host.Resource;
+import dev.pagetwin.checker.common.report.BackLinks;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -44,13 +45,15 @@ final class SitePages {
 
     /** Adds the page of a run. It has no menu, so its header gets links to the index and to what it belongs to. */
     void addRun(String page, String html, List<Link> owners) {
-        int header = html.indexOf("<header");
-        if (header < 0) {
-            throw new IllegalStateException(page + " has no header");
-        }
-        int content = html.indexOf('>', header) + 1;
-        String links = Templates.page(SpecSite.class, "back", Map.of("owners", owners), /* script= */ "");
-        addHtml(page, html.substring(0, content) + links + html.substring(content));
+        BackLinks.Target index = oneUp(new Link("pagetwin specification", SpecSite.INDEX));
+        addHtml(
+                page,
+                BackLinks.addTo(
+                        html, index, owners.stream().map(SitePages::oneUp).toList()));
+    }
+
+    private static BackLinks.Target oneUp(Link link) {
+        return new BackLinks.Target(link.text(), "../" + link.address());
     }
 
     private void addHtml(String page, String html) {

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
  *   <li>{@code arrows}: a page for each arrow of a diagram, which is a change of state ({@link DiagramPages});
  *   <li>{@code traces}: for each arrow, the shortest runs that make that change ({@link DiagramPages});
  *   <li>{@code rules}: a page with the code of each operation of the specification ({@link RulePages});
+ *   <li>{@code examples}: a run for each operation that takes no arrow ({@link RulePages});
  *   <li>{@code source}: the source files of the cores and operations, and those they link to ({@link RulePages});
  *   <li>{@code counterexamples}: runs that violate the properties that pagetwin checks ({@link PropertyPages}).
  * </ul>

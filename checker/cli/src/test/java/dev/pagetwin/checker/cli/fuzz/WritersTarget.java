@@ -5,9 +5,10 @@ import dev.pagetwin.checker.common.report.JunitXml;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.Sarif;
 import dev.pagetwin.checker.common.report.Templates;
+import dev.pagetwin.checker.common.result.RunHtml;
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.result.VerdictLine;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.report.html.Svg;
 import java.nio.charset.StandardCharsets;
@@ -61,15 +62,18 @@ public final class WritersTarget implements FuzzTarget {
                 .finish());
         record Document(Map<String, String> members) {}
         Document document = new Document(Map.of(firstHalf, other));
-        RunPage.Section section = new RunPage.Section(
+        RunHtml.Section section = new RunHtml.Section(
                 firstHalf,
                 other,
                 new Svg(9, 9, text).finish(),
                 List.of(text, ">" + firstHalf),
                 List.of(List.of(other, text)));
-        VerdictLine lastLine = new VerdictLine(Verdict.FAIL, text);
-        WellFormed.page(
-                new RunPage(firstHalf, lastLine, List.of(other), List.of(), List.of(section), document).html(), null);
+        RunHtml statistics = new RunHtml.Statistics(List.of(other), () -> List.of(section));
+        RunResult result = new RunResult(tests, List.of(), text, /* json= */ null, statistics);
+        List<RunPage.Row> rows = tests.stream()
+                .map(shown -> new RunPage.Row(shown, firstHalf, other))
+                .toList();
+        WellFormed.page(new RunPage(firstHalf, result, rows, document).html(), null);
         Wrap.words(firstHalf.length() < 20 ? firstHalf : "", text);
         return true;
     }

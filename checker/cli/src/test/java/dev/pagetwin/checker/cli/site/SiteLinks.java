@@ -50,6 +50,8 @@ public final class SiteLinks {
             assertThat(files.get(target.getPath())).contains("../" + name);
             assertThat(name).endsWith("-" + target.getFragment() + ".html");
             assertThat(links).as(name).contains("../rules/" + target.getFragment() + ".html");
+        } else if (name.startsWith("examples/")) {
+            assertThat(links).as(name).contains(name.replace("examples/", "../rules/"));
         } else if (name.equals(SpecSite.INDEX)) {
             for (Element property : page.select(".properties dt:has(a)")) {
                 assertThat(files.get(property.expectFirst("a").attr("href")))

@@ -13,10 +13,12 @@ import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
@@ -62,6 +64,8 @@ class SpecPagesTest {
         SiteLinks.assertComplete(files);
         assertClaimsNothingAboutLinux(files);
         assertEachExampleBreaksItsProperty(files);
+        assertEachOperationHasAnExample(files);
+        assertATagComesBack(files);
         assertThat(Jsoup.parse(files.get("source/Fork.html")).selectFirst("pre").wholeText())
                 .isEqualTo(RuleSource.fileText("Fork"));
     }
@@ -102,6 +106,37 @@ class SpecPagesTest {
                     .contains("Breaks " + link.text())
                     .doesNotContain("On replay,");
         }
+    }
+
+    private static URI exampleOf(String operation, Map<String, String> files) {
+        String page = "rules/" + operation + ".html";
+        Element link = Jsoup.parse(files.get(page)).selectFirst("a.trace");
+        assertThat(link).as("the example of %s; see OperationTraces", operation).isNotNull();
+        return URI.create(page).resolve(link.attr("href"));
+    }
+
+    private static void assertEachOperationHasAnExample(Map<String, String> files) {
+        for (OpKind operation : Ops.KINDS) {
+            URI example = exampleOf(operation.name(), files);
+            Document page = Jsoup.parse(files.get(example.getPath()));
+            assertThat(page.expectFirst("#" + example.getFragment() + " .op").text())
+                    .isEqualTo(operation.name());
+            assertThat(page.expectFirst("#steps").text()).as("%s", example).doesNotContain("rejected");
+        }
+    }
+
+    private static void assertATagComesBack(Map<String, String> files) {
+        Stream<String> examples = Stream.of(
+                        "unuse", "shmem.unuse", "swap-in.map", "shmem.swap-in", "migrate.remap", "cow.copy")
+                .map(operation -> exampleOf(operation, files).getPath());
+        Stream<String> otherTraces =
+                files.keySet().stream().filter(name -> name.matches("traces/(tags|pte|saved)_.*-unuse.html"));
+        Stream.concat(examples, otherTraces)
+                .forEach(name -> assertThat(Jsoup.parse(files.get(name))
+                                .expectFirst("#steps")
+                                .text())
+                        .as(name)
+                        .containsPattern("stg .*tag=1 .* ldg .* = 1$"));
     }
 
     private static void assertClaimsNothingAboutLinux(Map<String, String> files) {

@@ -9,6 +9,7 @@ import dev.pagetwin.checker.model.report.diagram.ArrowTraces;
 import dev.pagetwin.checker.model.report.html.Browser;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Reads the site from files in a real browser. Runs only in the {@code browser} Maven profile. */
+/** Reads the site from files in a real browser. The tests that wait for Mermaid to draw run at night. */
 @Tag("browser")
 public class SpecSiteInBrowserTest {
     protected static final String SWAP_IN = "arrows/pte_swap-pte_present.html";
@@ -62,6 +63,7 @@ public class SpecSiteInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     protected void anArrowOpensItsRuleFunctionAndTrace() throws Exception {
         open(SpecSite.INDEX);
         follow("svg a[href='" + SWAP_IN + "'] p", "arrows");
@@ -78,7 +80,7 @@ public class SpecSiteInBrowserTest {
         assertThat(browser.text("#steps [aria-current=step] .op")).isEqualTo("unuse");
         assertThat(browser.text("#detail")).contains("swap entry → present");
         browser.press("ArrowLeft");
-        assertThat(browser.text("#steps [aria-current=step] .n")).isEqualTo("6");
+        assertThat(browser.text("#steps [aria-current=step] .n")).isEqualTo("7");
         assertThat(browser.accessibilityViolations()).isEmpty();
         follow("#back a:last-child", "rules");
         assertThat(browser.text("h1")).isEqualTo("unuse");
@@ -87,6 +89,7 @@ public class SpecSiteInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     protected void everyArrowHasALabelThatNothingCovers() throws Exception {
         open(SpecSite.INDEX);
         int clickable = browser.eval("""
@@ -104,6 +107,7 @@ public class SpecSiteInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     protected void anInvariantOpensACounterexample() throws Exception {
         open(SpecSite.INDEX);
         String invariant = browser.text(".properties a");
@@ -112,6 +116,7 @@ public class SpecSiteInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     protected void aSearchLeadsToTheLeakOfSavedTagsAndALinkLeadsBack() throws Exception {
         browser.open(site.toUri() + "rules/fork.html");
         search("saved tags OWNER");
@@ -131,6 +136,7 @@ public class SpecSiteInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     protected void theSearchFindsKernelFunctionsAndWorksByKeyboard() throws Exception {
         open(SpecSite.INDEX);
         search("<b>[nothing");
@@ -152,6 +158,43 @@ public class SpecSiteInBrowserTest {
         browser.await("location.hash === '#CallsFinish' && document.getElementById('found').hidden");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "break-before-make, BreakBeforeMake",
+        "no stale translation, NoStaleTranslation",
+        "swapoff unuse, unuse",
+        "swapoff, swapoff",
+        "shmem unuse, shmem.unuse",
+        "fork copy pte, fork.copy-pte",
+        "swapin map, swap-in.map",
+        "dynamic tag storage, Dynamic tag storage"
+    })
+    protected void theBestMatchComesFirstHoweverItIsSpelled(String words, String name) throws Exception {
+        browser.open(site.toUri() + "rules/fork.html");
+        search(words);
+        assertThat(browser.text("#found a")).isEqualTo(name);
+    }
+
+    @Test
+    protected void theArrowKeysChooseAMatchWhoseExampleReadsItsTagBack() throws Exception {
+        browser.open(site.toUri() + "rules/fork.html");
+        search("unus");
+        browser.press("ArrowDown");
+        browser.press("e");
+        assertThat(browser.eval("document.activeElement.value").getAsString()).isEqualTo("unuse");
+
+        Stream.of("ArrowDown", "ArrowDown").forEach(browser::press);
+        assertThat(browser.text(":focus")).isEqualTo(browser.text("#found li:nth-child(2) a"));
+        browser.press("ArrowUp");
+        browser.pressAndLoad("Enter");
+        assertThat(browser.text("h1")).isEqualTo("unuse");
+
+        follow(".trace", "traces");
+        assertThat(browser.text("#steps [aria-current=step] .op")).isEqualTo("unuse");
+        assertThat(browser.text("#steps li:last-child")).contains("ldg", "= 1");
+        assertThat(browser.errors()).isEmpty();
+    }
+
     private static void search(String words) {
         browser.click("#search input");
         browser.type(words);
@@ -159,6 +202,7 @@ public class SpecSiteInBrowserTest {
 
     @ParameterizedTest
     @CsvSource({"1280, light", "400, dark"})
+    @Tag("nightly")
     protected void pagesAreAccessibleAndFitTheirWidth(int width, String scheme) throws Exception {
         browser.size(width, 900);
         browser.scheme(scheme);

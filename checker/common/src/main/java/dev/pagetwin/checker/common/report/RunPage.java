@@ -1,87 +1,101 @@
 package dev.pagetwin.checker.common.report;
 
-import dev.pagetwin.checker.common.result.OutcomeRows;
+import dev.pagetwin.checker.common.result.RunHtml;
+import dev.pagetwin.checker.common.result.RunHtml.Section;
+import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.result.VerdictLine;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.StringJoiner;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 
-/** The HTML report of one run. {@code document} is the data of {@code --json}, which the page embeds. */
-public record RunPage(
-        String command,
-        VerdictLine lastLine,
-        List<String> notes,
-        List<CexLink> found,
-        List<Section> sections,
-        Record document) {
+/**
+ * The index of {@code --html}, for every command. Its lists come from the run's tests, as the verdict does.
+ *
+ * @param rows one for each test of {@code result}
+ * @param document the data of {@code --json}, which the page embeds
+ */
+public record RunPage(String command, RunResult result, List<Row> rows, Record document) {
     public static final String FILE = "index.html";
 
-    /** {@code breaks} names the broken properties or, if there are none, the kind of failure. */
-    public record CexLink(String page, String id, String title, int steps, String breaks) {}
-
-    /**
-     * @param plot an SVG chart, or empty
-     * @param head the table headings; a leading {@code >} marks a numeric column
-     * @param rows the table rows; the table is omitted if empty. A cell of several lines keeps its layout
-     */
-    public record Section(String title, String note, String plot, List<String> head, List<List<String>> rows) {
-        public static List<Section> ofOutcomes(List<TestResult> tests) {
-            List<Section> sections = new ArrayList<>();
-            for (TestResult test : tests) {
-                OutcomeRows table = test.outcomes();
-                if (table != null) {
-                    sections.add(ofLitmusTest(test.name(), table));
-                }
-            }
-            return sections;
+    /** {@code page} and {@code file} are the names of the test's report and counterexample, or empty. */
+    public record Row(TestResult test, String page, String file) {
+        String pageAddress() {
+            return address(page);
         }
 
-        /** A row for each outcome, and a column for each design or kernel. A cell counts runs. */
-        private static Section ofLitmusTest(String title, OutcomeRows table) {
-            List<String> head = new ArrayList<>(List.of("outcome"));
-            table.columns().forEach(column -> head.add(SectionVariables.NUMERIC + column));
-            List<List<String>> rows = table.rows().stream()
-                    .map(row -> Stream.concat(Stream.of(row.text()), row.counts().stream())
-                            .toList())
-                    .toList();
-            return new Section(title, describeConstantValues(table), /* plot= */ "", head, rows);
+        String fileAddress() {
+            return address(file);
         }
 
-        private static String describeConstantValues(OutcomeRows table) {
-            StringJoiner values = new StringJoiner(" ");
-            table.always().forEach((name, value) -> values.add(name + "=" + value));
-            return table.always().isEmpty() ? "" : "In every outcome: " + values;
+        private static String address(String name) {
+            return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
         }
     }
 
     public String html() {
-        Map<String, Object> variables = new HashMap<>();
-        variables.put("title", "pagetwin " + command + ": " + lastLine.verdict());
-        variables.put("command", command);
-        variables.put("verdict", lastLine.text());
-        if (lastLine.verdict() == Verdict.PASS) {
-            variables.put("sign", "✓");
-            variables.put("style-of-verdict", "good");
-        } else if (lastLine.verdict() == Verdict.INCONCLUSIVE) {
-            variables.put("sign", "?");
-            variables.put("style-of-verdict", "unsure");
-        } else {
-            variables.put("sign", "✗");
-            variables.put("style-of-verdict", "bad");
+        Map<String, Object> variables = heading(command, result.verdict(), result.lastLine());
+        List<Row> failures = rowsWhere(test -> test.verdict() == Verdict.FAIL);
+        List<Row> undecided = rowsWhere(TestResult::isInconclusive);
+        List<Row> others = rowsWhere(test -> test.verdict() != Verdict.FAIL && !test.isInconclusive());
+        variables.put("failures", table(failures));
+        variables.put("undecided", table(undecided));
+        variables.put("others", table(others));
+        variables.put(
+                "otherCounts", new RunResult(others.stream().map(Row::test).toList(), List.of()).tally());
+        // A search has a test for each of hundreds of presets, which would bury its statistics.
+        variables.put("showsOthers", !(result.html() instanceof RunHtml.Statistics) || hasReport(others));
+
+        List<Section> sections = new ArrayList<>(Section.ofOutcomes(result.tests()));
+        variables.put("notes", result.summary());
+        if (result.html() instanceof RunHtml.Statistics statistics) {
+            variables.put("notes", statistics.notes());
+            sections.addAll(statistics.sections().get());
         }
-        variables.put("notes", notes);
-        variables.put("found", found);
         variables.put("sections", SectionVariables.of(sections));
         variables.put("data", Templates.jsonForScript(document));
         return Templates.page(RunPage.class, "run", variables, /* script= */ "");
     }
 
-    public String html(VerdictLine otherLine) {
-        return new RunPage(command, otherLine, notes, found, sections, document).html();
+    /** The report of a test that has no run to step through, such as a failure of {@code memory}. */
+    static String textReport(Row row) {
+        TestResult test = row.test();
+        Map<String, Object> variables = heading(test.name(), test.verdict(), test.text());
+        variables.put("row", row);
+        variables.put("lines", test.detail().lines().toList());
+        return Templates.page(RunPage.class, "test", variables, /* script= */ "");
+    }
+
+    private static Map<String, Object> heading(String subject, Verdict verdict, String line) {
+        Map<String, Object> variables = new HashMap<>();
+        variables.put("title", "pagetwin " + subject + ": " + verdict);
+        variables.put("subject", subject);
+        variables.put("verdict", line);
+        variables.put("passed", verdict == Verdict.PASS);
+        variables.put("failed", verdict == Verdict.FAIL);
+        return variables;
+    }
+
+    /** Known failures come last. */
+    private List<Row> rowsWhere(Predicate<TestResult> condition) {
+        return rows.stream()
+                .filter(row -> condition.test(row.test()))
+                .sorted(Comparator.comparing(row -> row.test().isKnownFailure()))
+                .toList();
+    }
+
+    private static boolean hasReport(List<Row> rows) {
+        return rows.stream().anyMatch(row -> !row.page().isEmpty());
+    }
+
+    /** False for no rows, so that the template leaves the table out. */
+    private static Object table(List<Row> rows) {
+        boolean hasFiles = rows.stream().anyMatch(row -> !row.file().isEmpty());
+        return rows.isEmpty() ? false : Map.of("rows", rows, "hasFiles", hasFiles);
     }
 }

@@ -1,24 +1,18 @@
 package dev.pagetwin.checker.common.report;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunHtml;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
-import dev.pagetwin.checker.common.result.VerdictLine;
 import dev.pagetwin.checker.common.text.Wrap;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -112,58 +106,44 @@ public record RunReport(String command, RunResult result) {
     }
 
     public void writeHtml(Path directory, RunContext context) {
-        Map<String, String> actualNames = new HashMap<>();
-        BiConsumer<String, String> writer = (name, text) -> {
-            Path file = Output.freeName(directory.resolve(name), text);
-            Output.writeOwn(file, text);
-            actualNames.put(name, String.valueOf(file.getFileName()));
-        };
-        for (TestResult test : result.tests()) {
-            Supplier<String> html = test.html();
-            Path file = test.counterexample();
-            if (html != null) {
-                context.tryWrite(() -> writer.accept(pageFileName(test), html.get()));
-            }
-            if (file != null) {
-                context.tryWrite(() -> writer.accept(String.valueOf(file.getFileName()), read(file)));
-            }
-        }
-        context.tryWrite(() -> Output.writeOwn(directory.resolve(RunPage.FILE), indexHtml(actualNames)));
-    }
-
-    private static String read(Path file) {
-        try {
-            return Files.readString(file);
-        } catch (IOException e) {
-            throw new BadInput(file + ": cannot be read, " + Output.reason(e));
-        }
+        // The page of a kernel has the text of each failure itself.
+        boolean writesTextReports = !(result.html() instanceof RunHtml.KernelPage);
+        ReportDirectory files = new ReportDirectory(directory, command, writesTextReports, context);
+        List<RunPage.Row> rows = result.tests().stream().map(files::write).toList();
+        context.tryWrite(() -> Output.writeOwn(directory.resolve(RunPage.FILE), indexHtml(rows)));
     }
 
     public static String pageFileName(TestResult test) {
-        return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
+        return ReportDirectory.usualPageName(test);
     }
 
-    /** {@code actualNames} maps the usual name of each linked file to the name that it has got. */
-    public String indexHtml(Map<String, String> actualNames) {
-        Function<VerdictLine, String> customRenderer = result.html();
-        String html =
-                customRenderer == null ? defaultIndexHtml(actualNames) : customRenderer.apply(result.verdictLine());
+    /** The index alone, without links to other files. */
+    public String indexHtml() {
+        return indexHtml(result.tests().stream()
+                .map(test -> new RunPage.Row(test, /* page= */ "", /* file= */ ""))
+                .toList());
+    }
+
+    private String indexHtml(List<RunPage.Row> rows) {
+        if (result.html() instanceof RunHtml.KernelPage page) {
+            return withActualNames(page.renderer().apply(result.verdictLine()), rows);
+        }
+        return new RunPage(command, result, rows, json()).html();
+    }
+
+    /** The page of a kernel links to the usual name of each file, which a file of the user's may have. */
+    private static String withActualNames(String html, List<RunPage.Row> rows) {
+        Map<String, String> actualNames = new HashMap<>();
+        for (RunPage.Row row : rows) {
+            if (!row.page().isEmpty()) {
+                actualNames.put(pageFileName(row.test()), row.page());
+            }
+            if (row.test().counterexample() instanceof Path file && !row.file().isEmpty()) {
+                actualNames.put(String.valueOf(file.getFileName()), row.file());
+            }
+        }
         return LINK.matcher(html)
                 .replaceAll(link -> Matcher.quoteReplacement(actualNames.getOrDefault(link.group(), link.group())));
-    }
-
-    private String defaultIndexHtml(Map<String, String> actualNames) {
-        List<List<String>> rows = new ArrayList<>();
-        for (TestResult test : result.tests()) {
-            boolean hasOwnPage = test.html() != null;
-            String page = actualNames.getOrDefault(pageFileName(test), pageFileName(test));
-            rows.add(List.of(test.name(), test.text(), hasOwnPage ? "see " + page : test.detail()));
-        }
-        List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
-        sections.add(new RunPage.Section(
-                "Tests", /* note= */ "", /* plot= */ "", List.of("test", "result", "detail"), rows));
-        return new RunPage(command, result.verdictLine(), whatWasTested(), /* found= */ List.of(), sections, json())
-                .html();
     }
 
     /** {@code because} is the last line of the text report. {@code summary} is null if {@code target} is present. */

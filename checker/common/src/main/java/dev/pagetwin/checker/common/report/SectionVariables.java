@@ -1,14 +1,11 @@
 package dev.pagetwin.checker.common.report;
 
-import dev.pagetwin.checker.common.report.RunPage.Section;
+import dev.pagetwin.checker.common.result.RunHtml.Section;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 public final class SectionVariables {
-    /** Begins the heading of a numeric column. */
-    static final String NUMERIC = ">";
-
     private SectionVariables() {}
 
     public static List<Map<String, Object>> of(List<Section> sections) {
@@ -35,22 +32,15 @@ public final class SectionVariables {
     }
 
     private static Map<String, Object> ofHeading(String heading) {
-        boolean isNumeric = heading.startsWith(NUMERIC);
-        return Map.of("text", isNumeric ? heading.substring(NUMERIC.length()) : heading, "num", isNumeric);
+        boolean isNumeric = heading.startsWith(Section.NUMERIC);
+        return Map.of("text", isNumeric ? heading.substring(Section.NUMERIC.length()) : heading, "num", isNumeric);
     }
 
     private static Map<String, Object> ofRow(List<String> row, List<String> headings) {
         List<Map<String, Object>> cells = new ArrayList<>();
         for (int column = 0; column < row.size(); column++) {
-            String text = row.get(column);
-            // The first cell is the heading of its row, and is never split into lines.
-            boolean isFirst = column == 0;
-            boolean isMultiLine = !isFirst && text.contains("\n");
-            cells.add(Map.ofEntries(
-                    Map.entry("text", isMultiLine ? "" : text),
-                    Map.entry("lines", isMultiLine ? text.lines().toList() : List.of()),
-                    Map.entry("num", headings.get(column).startsWith(NUMERIC)),
-                    Map.entry("first", isFirst)));
+            boolean isNumeric = headings.get(column).startsWith(Section.NUMERIC);
+            cells.add(Map.of("text", row.get(column), "num", isNumeric, "first", column == 0));
         }
         return Map.of("cells", cells);
     }

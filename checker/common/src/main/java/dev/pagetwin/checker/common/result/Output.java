@@ -152,8 +152,12 @@ public final class Output {
 
     /** Like {@link #freeName(Path)}, but also accepts a file that has this text already. */
     public static Path freeName(Path usual, String text) {
+        return freeName(usual, text, _ -> false);
+    }
+
+    public static Path freeName(Path usual, String text, Predicate<Path> isReserved) {
         byte[] content = OwnFiles.content(usual, text);
-        return firstName(usual, file -> OwnFiles.holds(file, content) || isFree(file));
+        return firstName(usual, file -> !isReserved.test(file) && (OwnFiles.holds(file, content) || isFree(file)));
     }
 
     private static Path firstName(Path usual, Predicate<Path> isUsable) {

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.common.result;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -11,7 +10,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param summary lines that say what was tested
  * @param conclusion the reason on the last line; if empty, {@link #counts} is used instead
  * @param json a record whose components are added to the JSON report, or null
- * @param html renders the HTML report, given the last line; null for a plain table of the tests
+ * @param html what the index has besides the tests, or null
  * @param hasCompleteReport whether the run has a separate report of all its tests. If so, the short text report refers
  *     to it for omitted failures, and the last line is printed without wrapping
  */
@@ -20,14 +19,14 @@ public record RunResult(
         List<String> summary,
         String conclusion,
         @Nullable Record json,
-        @Nullable Function<VerdictLine, String> html,
+        @Nullable RunHtml html,
         boolean hasCompleteReport) {
     public RunResult(
             List<TestResult> tests,
             List<String> summary,
             String conclusion,
             @Nullable Record json,
-            @Nullable Function<VerdictLine, String> html) {
+            @Nullable RunHtml html) {
         this(tests, summary, conclusion, json, html, /* hasCompleteReport= */ false);
     }
 
@@ -66,20 +65,25 @@ public record RunResult(
         return new VerdictLine(verdict(), conclusion.isEmpty() ? counts() : conclusion);
     }
 
-    /** For example "3 PASS, 1 FAIL (1 known)". An inconclusive run also gets its first inconclusive message. */
-    public String counts() {
+    /** For example "3 PASS, 1 FAIL (1 known)". */
+    public String tally() {
         long known = tests.stream().filter(TestResult::isKnownFailure).count();
         List<String> parts = new ArrayList<>();
-        if (count(Verdict.SKIP) == tests.size()) {
-            parts.add("no test ran");
-        }
         for (Verdict verdict : Verdict.values()) {
             if (count(verdict) > 0) {
                 String knownNote = verdict == Verdict.FAIL && known > 0 ? " (" + known + " known)" : "";
                 parts.add(count(verdict) + " " + verdict + knownNote);
             }
         }
-        String counts = String.join(", ", parts);
+        return String.join(", ", parts);
+    }
+
+    /** The {@link #tally}. An inconclusive run also gets its first inconclusive message. */
+    public String counts() {
+        if (count(Verdict.SKIP) == tests.size()) {
+            return tests.isEmpty() ? "no test ran" : "no test ran, " + tally();
+        }
+        String counts = tally();
         List<TestResult> open =
                 tests.stream().filter(TestResult::isInconclusive).toList();
         if (open.isEmpty() || hasFailed()) {

@@ -141,11 +141,11 @@ class CexPageTest {
     @Test
     void onlyOurOwnTextIsUnescapedInTemplates() {
         Set<String> raw = new TreeSet<>();
-        Stream.of("head", "cex", "piece", "run", "sections").forEach(name -> {
+        Set<String> common = Set.of("head", "run", "sections", "test", "tests", "verdict", "back");
+        Stream.concat(Stream.of("cex", "piece"), common.stream()).forEach(name -> {
             Matcher triple = Pattern.compile("\\{\\{(\\{|&)\\s*([^}]*)}")
-                    .matcher(Resource.text(
-                            Set.of("head", "run", "sections").contains(name) ? Templates.class : CexPage.class,
-                            name + ".mustache"));
+                    .matcher(
+                            Resource.text(common.contains(name) ? Templates.class : CexPage.class, name + ".mustache"));
             while (triple.find()) {
                 raw.add(triple.group(2));
             }

@@ -107,8 +107,11 @@ public final class ReplayCost {
 
     /** A report shows the states of the last steps. */
     public static int countStatesThatFitInReport(Counterexample cex) {
-        long statesThatFit = REPORT_ROWS / reportRowsPerState(cex.bounds());
-        return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, statesThatFit));
+        return (int) Math.min(cex.steps().size(), maxStatesInReport(cex.bounds()));
+    }
+
+    public static long maxStatesInReport(Bounds bounds) {
+        return Math.max(MIN_STATES, REPORT_ROWS / reportRowsPerState(bounds));
     }
 
     private static long reportRowsPerState(Bounds bounds) {

@@ -64,7 +64,14 @@ public record TargetReplay(
         Minimal unshrunk = new Minimal(failed.ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED);
         Divergence divergence = failed.failure();
         Counterexample failure = Counterexample.ofFailingRun(
-                cex.id(), cex.design(), cex.preset(), bounds, effectiveCompare, failed, unshrunk, cex.source());
+                cex.id(),
+                DesignField.of(design),
+                cex.preset(),
+                bounds,
+                effectiveCompare,
+                failed,
+                unshrunk,
+                cex.source());
         return new TargetReplay(divergence, /* skipReason= */ null, failure);
     }
 

@@ -19,6 +19,7 @@ import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.report.Locations;
+import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.ReplaySummary;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -29,12 +30,14 @@ import dev.pagetwin.checker.model.verdict.RunEvidence.Agreed;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
 import dev.pagetwin.checker.model.verdict.RunEvidence.RecordedFailure;
 import dev.pagetwin.spec.Bounds;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -188,7 +191,8 @@ public final class CexFileReplayer {
         String outdated = problems.isEmpty() ? "" : ". The file is out of date: " + message;
         Run replayed = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
         String sentence = FailureSentence.of(cex.withThrowSiteOf(replayed.divergence()));
-        return ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ true, sentence + outdated));
+        return ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ true, sentence + outdated))
+                .withHtml(ReplayPages.ofFailure(cex, design, replayCommand(file, cex, design)));
     }
 
     private Map<String, Boolean> isReproducedById() {
@@ -198,7 +202,7 @@ public final class CexFileReplayer {
     }
 
     /** Every design builds on the reference, so steps that fail there too are reported for the reference. */
-    private static TestResult failureOfReference(CexFile file, ReferenceBug bug) {
+    private TestResult failureOfReference(CexFile file, ReferenceBug bug) {
         Counterexample cex = file.counterexample();
         Design reference = Designs.reference();
         // The steps were not shrunk for the reference, so the counterexample does not claim to be the shortest.
@@ -212,7 +216,8 @@ public final class CexFileReplayer {
                 bug.run(),
                 unshrunk,
                 cex.source());
-        return FailureResults.resultOfReplay(file, failure, bug.run().failure(), reference);
+        return FailureResults.resultOfReplay(
+                file, failure, bug.run().failure(), reference, replayCommand(file, failure, reference));
     }
 
     /** @throws BadInput if the run would take too long, or the file was made for other parameters of the design */
@@ -229,10 +234,32 @@ public final class CexFileReplayer {
         Counterexample failingSteps = result.failure();
         if (divergence == null || failingSteps == null) {
             replayedCounterexamples.add(cex);
-            return ModelVerdicts.judge(new Agreed(file.name()));
+            return ReplayPages.withPassingRun(
+                    ModelVerdicts.judge(new Agreed(file.name())),
+                    cex.preset(),
+                    boundsOn(design, cex),
+                    design,
+                    comparison,
+                    cex.allOps());
         }
         replayedCounterexamples.add(failingSteps);
-        return FailureResults.resultOfReplay(file, failingSteps, divergence, design);
+        return FailureResults.resultOfReplay(
+                file, failingSteps, divergence, design, replayCommand(file, failingSteps, design));
+    }
+
+    private static Bounds boundsOn(Design design, Counterexample cex) {
+        return cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
+    }
+
+    /** The command that repeats {@code failure} from any directory. A bundled file has no path, but its bug's name. */
+    private String replayCommand(CexFile file, Counterexample failure, Design design) {
+        Path path = Path.of(file.name()).toAbsolutePath().normalize();
+        String argument = Files.exists(path)
+                ? path.toString()
+                : Objects.requireNonNullElse(file.counterexample().bug(), "FILE.cex");
+        return chosenDesign == null
+                ? ReplayCommands.forCexFile(failure, design, argument)
+                : ReplayCommands.forFileOnDesign(failure, design, argument);
     }
 
     void showDesignOutput() {
@@ -241,9 +268,7 @@ public final class CexFileReplayer {
             return;
         }
         for (Counterexample cex : replayedCounterexamples) {
-            Bounds bounds =
-                    cex.bounds().withProfile(design.adaptProfile(cex.bounds().profile()));
-            Run.showOutput(bounds, design, compare, cex.allOps());
+            Run.showOutput(boundsOn(design, cex), design, compare, cex.allOps());
         }
     }
 

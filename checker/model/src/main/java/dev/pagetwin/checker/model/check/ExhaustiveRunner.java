@@ -99,8 +99,7 @@ final class ExhaustiveRunner {
                 verbose ? report.verboseLines() : briefLines(report, tableNotes),
                 report.conclusion(),
                 report.json(),
-                verdictLine -> ExplorePage.of(report, FailureResults.linksToPage(cex), throughput)
-                        .html(verdictLine));
+                ExplorePage.of(report, throughput));
         return new Outcome(result, report.monitorsForReview());
     }
 

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;
@@ -26,7 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Turns failures into the {@link TestResult}s that the user sees, and writes the counterexample files of new failures.
@@ -51,7 +49,8 @@ public final class FailureResults {
     }
 
     /** {@code failure} has the file's steps, and perhaps some of the cleanup. */
-    static TestResult resultOfReplay(CexFile file, Counterexample failure, Divergence divergence, Design design) {
+    static TestResult resultOfReplay(
+            CexFile file, Counterexample failure, Divergence divergence, Design design, String replayCommand) {
         RecordedRun recording = RecordedRun.of(failure, design);
         List<String> lines = new ArrayList<>(FailureAdvice.placesToLookAt(failure, recording, design));
         lines.add("");
@@ -68,6 +67,7 @@ public final class FailureResults {
         return ModelVerdicts.judge(new Diverged(file.name(), sentence))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
                 .withDetail(String.join("\n", lines))
+                .withHtml(ReplayPages.ofFailure(withHarm, design, replayCommand))
                 .withLocation(Locations.inDesign(design, lines, Locations.of(divergence, file.name())));
     }
 
@@ -124,9 +124,5 @@ public final class FailureResults {
     /** For a failure that cannot be run again here, such as a real kernel's, the states come from the reference. */
     public static RecordedRun recordOnReference(Counterexample cex) {
         return RecordedRun.of(cex, Designs.reference()).withDivergence(cex.divergence());
-    }
-
-    public static List<RunPage.CexLink> linksToPage(@Nullable Counterexample cex) {
-        return cex == null ? List.of() : List.of(CexPage.link(cex));
     }
 }

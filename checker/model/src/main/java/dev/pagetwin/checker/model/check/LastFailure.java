@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -49,13 +48,6 @@ public final class LastFailure {
                 design.name() + " still fails the steps of the last failure; see "
                         + FailureResults.fileName(test, shrunk),
                 document,
-                verdict -> new RunPage(
-                                "check",
-                                verdict,
-                                /* notes= */ List.of(),
-                                FailureResults.linksToPage(shrunk),
-                                /* sections= */ List.of(),
-                                document)
-                        .html());
+                /* html= */ null);
     }
 }

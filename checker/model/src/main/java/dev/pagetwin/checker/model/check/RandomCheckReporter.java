@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -66,8 +65,8 @@ record RandomCheckReporter(
                 : briefLines(report, conclusion, progress.describeOmissions(), linesOfCaller);
         tests.addAll(DesignCoverage.withAdviceOnGaps(report.tests(), design, context));
 
-        CheckReport.Failure failure = report.failure();
-        List<RunPage.CexLink> links = FailureResults.linksToPage(failure == null ? null : failure.counterexample());
+        boolean hasFailures =
+                report.hasFailed() || tests.stream().anyMatch(test -> test.isNewFailure() || test.isKnownFailure());
         Throughput throughput = findings.budgeted().throughput();
         boolean hasUndecidedFile = tests.stream().noneMatch(TestResult::isNewFailure)
                 && findings.replayer().tests().stream().anyMatch(TestResult::isInconclusive);
@@ -78,7 +77,7 @@ record RandomCheckReporter(
                 // count the tests instead, including the known failures.
                 tests.stream().anyMatch(TestResult::isKnownFailure) || hasUndecidedFile ? "" : conclusion,
                 CheckJson.of(report),
-                verdictLine -> CheckPage.of(report, links, throughput).html(verdictLine));
+                CheckPage.of(report, hasFailures, throughput));
     }
 
     private static List<TestResult> testsOfStages(Findings findings) {

@@ -94,9 +94,18 @@ public final class StepFileRunner {
             case StepFileOutcome.Diverged diverged -> shrinkAndWrite(name, diverged);
             case StepFileOutcome.Agreed agreed -> {
                 LineResults.WrongResult wrong = agreed.taken().lines().wrongResult();
-                yield wrong == null
-                        ? agreed.result().withDetail(agreed.taken().transcript().indent(4))
-                        : shrinkAndWrite(name, agreed, wrong);
+                if (wrong != null) {
+                    yield shrinkAndWrite(name, agreed, wrong);
+                }
+                TestResult test =
+                        agreed.result().withDetail(agreed.taken().transcript().indent(4));
+                yield ReplayPages.withPassingRun(
+                        test,
+                        /* preset= */ "by-hand",
+                        agreed.bounds(),
+                        design,
+                        compare,
+                        agreed.run().ops());
             }
         };
     }

@@ -32,9 +32,15 @@ public final class ReplayCommands {
 
     /** A {@code .steps} file names no design, so the command has to. Standard input gets a placeholder. */
     public static String forStepsFile(Counterexample cex, Design design, String file) {
-        String command = forCexFile(cex, design, file.equals("-") ? "FILE.steps" : file);
-        // forCexFile has added the options for a user's design, and the reference is the default.
-        if (!Designs.isBuiltIn(design) || design == Designs.reference()) {
+        String name = file.equals("-") ? "FILE.steps" : file;
+        return design == Designs.reference() ? forCexFile(cex, design, name) : forFileOnDesign(cex, design, name);
+    }
+
+    /** For a file that names another design than the one which has failed, or none. */
+    public static String forFileOnDesign(Counterexample cex, Design design, String file) {
+        String command = forCexFile(cex, design, file);
+        // forCexFile has added the options for a user's design.
+        if (!Designs.isBuiltIn(design)) {
             return command;
         }
         return command + (needsStrictOption(cex) ? " --strict" : "") + " --design " + shellQuoted(design.name());

@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
-import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.RunReport;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunHtml;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
@@ -124,7 +124,12 @@ public record KernelReport(
 
     private RunResult toResult(List<String> lines) {
         return new RunResult(
-                tests, lines, KernelConclusion.of(this), json(), this::html, /* hasCompleteReport= */ true);
+                tests,
+                lines,
+                KernelConclusion.of(this),
+                json(),
+                new RunHtml.KernelPage(this::html),
+                /* hasCompleteReport= */ true);
     }
 
     Verdict verdict() {
@@ -195,7 +200,7 @@ public record KernelReport(
                         patchTitle,
                         lastLine.text(),
                         failedAndInconclusiveTests(),
-                        /* tables= */ RunPage.Section.ofOutcomes(tests),
+                        /* tables= */ RunHtml.Section.ofOutcomes(tests),
                         header,
                         changesOrEmpty(),
                         Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.linux.report;
 
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.RunReport;
 import dev.pagetwin.checker.common.report.SectionVariables;
 import dev.pagetwin.checker.common.report.Templates;
+import dev.pagetwin.checker.common.result.RunHtml;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
@@ -30,7 +30,7 @@ public record PatchPage(
         String patch,
         String verdict,
         List<TestResult> problems,
-        List<RunPage.Section> tables,
+        List<RunHtml.Section> tables,
         List<String> header,
         List<TestResult> changes,
         CoverageReport coverage,

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -161,14 +160,5 @@ public final class CexPage {
         values.put("why", cex.why());
         values.put("rationales", CexFacts.explanationsOfBrokenRules(cex).entrySet());
         values.put("about", CexFacts.footerFields(cex).entrySet());
-    }
-
-    /** The link for the report of the command that found the counterexample, which is in the same directory. */
-    public static RunPage.CexLink link(Counterexample cex) {
-        Divergence divergence = cex.divergence();
-        String breaks =
-                divergence.broken().isEmpty() ? divergence.failure().verdict() : String.join(", ", divergence.broken());
-        return new RunPage.CexLink(
-                cex.id() + ".html", cex.id(), cex.title(), cex.steps().size(), breaks);
     }
 }

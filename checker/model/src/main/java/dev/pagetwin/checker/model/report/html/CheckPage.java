@@ -1,13 +1,11 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.common.report.RunPage;
-import dev.pagetwin.checker.common.report.RunPage.CexLink;
-import dev.pagetwin.checker.common.report.RunPage.Section;
+import dev.pagetwin.checker.common.result.RunHtml;
+import dev.pagetwin.checker.common.result.RunHtml.Section;
 import dev.pagetwin.checker.model.coverage.Coverage;
 import dev.pagetwin.checker.model.coverage.ImpossibleRaces;
 import dev.pagetwin.checker.model.coverage.InFlight;
 import dev.pagetwin.checker.model.coverage.RaceCoverage;
-import dev.pagetwin.checker.model.report.CheckJson;
 import dev.pagetwin.checker.model.report.CheckReport;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
@@ -15,26 +13,30 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The HTML report of {@code check}. */
+/** The statistics on the index of {@code check}. */
 public final class CheckPage {
     private CheckPage() {}
 
-    /** Sections that depend on timing come last. */
-    public static RunPage of(CheckReport report, List<CexLink> cexLinks, Throughput throughput) {
-        List<Section> sections = new ArrayList<>();
-        Map<String, Long> timesTestedByProperty = report.coverage().preconditions();
-        sections.add(SharedSections.propertiesSection(timesTestedByProperty));
-        sections.add(operationsSection(report.coverage()));
-        sections.add(racesSection(report.coverage().races()));
-        sections.add(replaySection(report));
-        sections.add(presetsSection(report));
-        SharedSections.addThroughputSection(sections, throughput, "steps per second");
-
+    /** @param hasFailures whether a test has failed, even in a way that the baseline accepts */
+    public static RunHtml of(CheckReport report, boolean hasFailures, Throughput throughput) {
         List<String> notes = new ArrayList<>();
         notes.add("design " + report.design() + ", seed " + report.seed() + ", " + report.budgetText());
         report.coverageByPart().forEach((part, covered) -> notes.add(part + ": " + covered));
         notes.addAll(report.notes());
-        return new RunPage("check", report.verdictLine(), notes, cexLinks, sections, CheckJson.of(report));
+        // The counts leave out replays, so they may say "never" of the very property that has been broken.
+        boolean hasCounts = !hasFailures && report.coverage().steps() > 0;
+        return new RunHtml.Statistics(notes, () -> hasCounts ? sections(report, throughput) : List.of());
+    }
+
+    /** Sections that depend on timing come last. */
+    private static List<Section> sections(CheckReport report, Throughput throughput) {
+        List<Section> sections = new ArrayList<>();
+        sections.add(SharedSections.propertiesSection(report.coverage().preconditions(), "in the random runs"));
+        sections.add(operationsSection(report.coverage()));
+        sections.add(racesSection(report.coverage().races()));
+        sections.add(presetsSection(report));
+        SharedSections.addThroughputSection(sections, throughput, "steps per second");
+        return sections;
     }
 
     private static Section operationsSection(Coverage coverage) {
@@ -51,7 +53,7 @@ public final class CheckPage {
         });
         return new Section(
                 "Operations",
-                "How often each happened (log scale).",
+                "How often each happened in the random runs (log scale).",
                 Plots.barChart("How often each operation happened", timesRun),
                 List.of("operation", ">taken", ">failed", ">rejected"),
                 rows);
@@ -80,43 +82,11 @@ public final class CheckPage {
         }
         return new Section(
                 "Race coverage",
-                "A row for each activity in progress, a column for each operation in the order of the table above. Filled: "
-                        + "taken; !: not reached; -: known to be impossible.",
+                "A row for each activity in progress, a column for each operation in the order of the table above. "
+                        + "Filled: taken in a random run on a small machine; !: not so; -: known to be impossible.",
                 Plots.grid("Race coverage", activityNames, Ops.KINDS.size(), cells),
                 List.of("in flight", "operation not taken, though possible"),
                 missed);
-    }
-
-    private static Section replaySection(CheckReport report) {
-        return report.replayed().ranOnChosenDesign() ? designFailuresSection(report) : seededBugsSection(report);
-    }
-
-    private static Section designFailuresSection(CheckReport report) {
-        List<List<String>> failures = report.replayed().unexpectedResults().stream()
-                .map(line -> List.of(line))
-                .toList();
-        return new Section(
-                "Replayed counterexamples",
-                report.replayed().countsAndReasons() + ".",
-                SharedSections.NO_CHART,
-                List.of("failure"),
-                failures);
-    }
-
-    private static Section seededBugsSection(CheckReport report) {
-        List<List<String>> rows = new ArrayList<>();
-        report.replayed()
-                .caughtByBugId()
-                .forEach((bug, caught) -> rows.add(List.of(bug, caught ? "caught" : "not caught")));
-        int filesAsExpected = report.replayed().filesAsExpected();
-        String note = filesAsExpected + " of " + report.replayed().filesReplayed()
-                + " committed counterexamples gave the expected result.";
-        return new Section(
-                "Seeded bugs caught by committed counterexamples",
-                note,
-                SharedSections.NO_CHART,
-                List.of("bug", "by its file"),
-                rows);
     }
 
     private static Section presetsSection(CheckReport report) {

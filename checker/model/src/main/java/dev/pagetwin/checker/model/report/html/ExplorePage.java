@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.common.report.RunPage;
-import dev.pagetwin.checker.common.report.RunPage.CexLink;
-import dev.pagetwin.checker.common.report.RunPage.Section;
+import dev.pagetwin.checker.common.result.RunHtml;
+import dev.pagetwin.checker.common.result.RunHtml.Section;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.report.ExploreReport;
 import java.util.ArrayList;
@@ -12,22 +11,29 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The HTML report of {@code explore}. */
+/** The statistics on the index of {@code explore}. */
 public final class ExplorePage {
     private ExplorePage() {}
 
+    public static RunHtml of(ExploreReport report, Throughput throughput) {
+        List<String> notes = new ArrayList<>(List.of(report.subject()));
+        notes.addAll(report.allNotes());
+        notes.addAll(report.traceOfSpecification());
+        return new RunHtml.Statistics(notes, () -> sections(report, throughput));
+    }
+
     /** Sections that depend on timing come last. */
-    public static RunPage of(ExploreReport report, List<CexLink> cexLinks, Throughput throughput) {
+    private static List<Section> sections(ExploreReport report, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(statesSection(report));
         sections.add(depthsSection(report));
-        Map<String, Long> timesTestedByProperty = report.coverage().preconditions();
-        sections.add(SharedSections.propertiesSection(timesTestedByProperty));
-        sections.add(operationsByPresetSection(report));
+        // The counts leave out a failing step, so they may say "never" of the very property that it breaks.
+        if (report.searches().stream().allMatch(search -> search.failingSteps() == null)) {
+            sections.add(SharedSections.propertiesSection(report.coverage().preconditions(), "in all searches"));
+            sections.add(operationsByPresetSection(report));
+        }
         SharedSections.addThroughputSection(sections, throughput, "new states per second");
-        List<String> notes = new ArrayList<>(List.of(report.subject()));
-        notes.addAll(report.allNotes());
-        return new RunPage("explore", report.verdictLine(), notes, cexLinks, sections, report.json());
+        return sections;
     }
 
     private static Section statesSection(ExploreReport report) {
@@ -47,7 +53,7 @@ public final class ExplorePage {
         }
         return new Section(
                 "States",
-                "Log scale.",
+                "Those visited until the search ended (log scale).",
                 Plots.barChart("States of each preset", states),
                 List.of("preset", ">states", ">transitions", ">depth", ">stuck", "result"),
                 rows);

@@ -1,8 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.common.report.RunPage;
-import dev.pagetwin.checker.common.report.RunPage.CexLink;
-import dev.pagetwin.checker.common.report.RunPage.Section;
+import dev.pagetwin.checker.common.result.RunHtml;
+import dev.pagetwin.checker.common.result.RunHtml.Section;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.explain.SeededBugSearch;
@@ -13,19 +12,22 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The HTML report of {@code hunt}. */
+/** The statistics on the index of {@code hunt}. */
 public final class HuntPage {
     private static final double NANOS_PER_SECOND = 1e9;
 
     private HuntPage() {}
 
-    public static RunPage of(HuntReport report, List<CexLink> cexLinks, Throughput throughput) {
+    public static RunHtml of(HuntReport report, Throughput throughput) {
+        return new RunHtml.Statistics(List.of("seed " + report.seed()), () -> sections(report, throughput));
+    }
+
+    private static List<Section> sections(HuntReport report, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(lengthsSection(report));
         sections.add(stepsToDetectSection(report));
         SharedSections.addThroughputSection(sections, throughput, "steps per second");
-        return new RunPage(
-                "hunt", report.verdictLine(), List.of("seed " + report.seed()), cexLinks, sections, report.json());
+        return sections;
     }
 
     private static Section lengthsSection(HuntReport report) {

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.common.report.RunPage.Section;
+import dev.pagetwin.checker.common.result.RunHtml.Section;
 import java.util.List;
 import java.util.Map;
 
-/** The parts of an HTML report that {@link HuntPage}, {@link CheckPage} and {@link ExplorePage} share. */
+/** The sections that {@link HuntPage}, {@link CheckPage} and {@link ExplorePage} share. */
 final class SharedSections {
     static final String NO_NOTE = "";
     static final String NO_CHART = "";
@@ -13,10 +13,10 @@ final class SharedSections {
 
     private SharedSections() {}
 
-    static Section propertiesSection(Map<String, Long> preconditions) {
+    static Section propertiesSection(Map<String, Long> preconditions, String where) {
         return new Section(
                 "Properties reached",
-                "How often the precondition of each was met (log scale).",
+                "How often a check of each found its precondition met, " + where + " (log scale).",
                 Plots.barChart("How often the precondition of each property was met", preconditions),
                 List.of("property", ">precondition met"),
                 tableRows(preconditions));

@@ -210,10 +210,10 @@ function showRun() {
   const stepIn = hash => /^#step-\d{1,6}$/.test(hash) ? Number(hash.slice("#step-".length)) : null;
   const MOVES = {ArrowUp: -1, ArrowLeft: -1, ArrowDown: 1, ArrowRight: 1, Home: -Infinity, End: Infinity};
 
+  // A click gives a pane the focus, so these keys do not depend on it. Page Up and Page Down scroll the pane.
   listen(window, "keydown", event => {
-    const scrollsPane = event.target.matches(".pane") && !["ArrowLeft", "ArrowRight"].includes(event.key);
     const isTaken = event.defaultPrevented || event.target.value || event.ctrlKey || event.metaKey || event.altKey;
-    if (event.key in MOVES && !scrollsPane && !isTaken) {
+    if (event.key in MOVES && !isTaken) {
       event.preventDefault();
       select(selected + MOVES[event.key]);
     }
@@ -236,6 +236,14 @@ function showRun() {
     getSelection().selectAllChildren(byId("replay"));
     byId("copy").textContent = document.execCommand("copy") ? "Copied" : "Press Ctrl-C";
   });
+
+  // Without source, "About this run" fills a column, for which a narrow screen has no room. See cex.css.
+  if (!document.querySelector(".excerpt")) {
+    const narrow = matchMedia("(max-width: 60rem)");
+    const foldIfNarrow = () => { byId("about").open = !narrow.matches; };
+    listen(narrow, "change", foldIfNarrow);
+    foldIfNarrow();
+  }
 
   markLines("evidence", evidence ? [evidence] : []);
   const isOneFile = findAll(".excerpt").length === 1;

@@ -134,9 +134,18 @@ public final class Browser implements AutoCloseable {
 
     /** Clicks a link and waits for the next page to load. A script cannot tell: it fails if its page goes away. */
     public void follow(String selector) throws InterruptedException {
+        load(selector, () -> click(selector));
+    }
+
+    /** Like {@link #follow}, for a key. */
+    public void pressAndLoad(String key) throws InterruptedException {
+        load(key, () -> press(key));
+    }
+
+    private void load(String cause, Runnable action) throws InterruptedException {
         int loaded = events("Page.loadEventFired").size();
-        click(selector);
-        await(selector + " loads a page", () -> events("Page.loadEventFired").size() > loaded);
+        action.run();
+        await(cause + " loads a page", () -> events("Page.loadEventFired").size() > loaded);
     }
 
     /** Waits until the condition is true on the current page. */

@@ -1,6 +1,11 @@
 package dev.pagetwin.checker.model.report.html;
 
 import dev.pagetwin.checker.common.report.RunPage;
+import dev.pagetwin.checker.common.report.RunReport;
+import dev.pagetwin.checker.common.result.RunHtml;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -78,23 +83,23 @@ public final class Pages {
     /** The HTML report of a search that found three bugs and missed one. */
     public static RunPage hunt() throws Exception {
         List<HuntReport.Row> rows = new ArrayList<>();
-        List<RunPage.CexLink> found = new ArrayList<>();
         for (String id : List.of("unuse-forgets-restore", "free-keeps-flag", "swap-free-before-restore")) {
             Counterexample cex = of(id);
             rows.add(new HuntReport.Row(
                     new SeededBugSearch.SearchedBug(bug(id), 1234, cex, cex.ops()), "", 1_500_000_000));
-            found.add(CexPage.link(cex));
         }
         rows.add(new HuntReport.Row(
                 new SeededBugSearch.SearchedBug(bug("split-forgets-tail-flag"), 9, null, List.of()), "", 1_000_000));
         Throughput throughput = new Throughput();
         throughput.recordSample("all bugs", 0);
         throughput.recordSample("all bugs", 3711);
-        return HuntPage.of(new HuntReport(1, rows, List.of()), found, throughput);
+        return index("hunt", HuntPage.of(new HuntReport(1, rows, List.of()), throughput));
     }
 
-    /** The HTML report of a check with no coverage. */
+    /** The HTML report of a check of one step. */
     public static RunPage check() {
+        Coverage coverage = new Coverage();
+        coverage.addOperationCounts("mmap", /* completed= */ 1, /* failed= */ 0, Map.of());
         CheckReport report = new CheckReport(
                 "mte",
                 0,
@@ -108,13 +113,25 @@ public final class Pages {
                 OptimisedCodeReport.NONE,
                 List.of("a note"),
                 List.of(),
-                new Coverage(),
+                coverage,
                 null,
                 0,
                 /* interrupted= */ false,
                 List.of(),
                 /* endedAtLeftover= */ false);
-        return CheckPage.of(report, List.of(), new Throughput());
+        return index("check", CheckPage.of(report, /* hasFailures= */ false, new Throughput()));
+    }
+
+    /** An index with a test of each verdict. */
+    private static RunPage index(String command, RunHtml statistics) {
+        List<TestResult> tests = Stream.of(Verdict.values())
+                .map(verdict -> TestResult.of("counterexamples/mte/swap/" + verdict + ".cex", verdict, "a message"))
+                .toList();
+        RunResult result = new RunResult(tests, List.of(), /* conclusion= */ "", /* json= */ null, statistics);
+        List<RunPage.Row> rows = tests.stream()
+                .map(test -> new RunPage.Row(test, "a.html", "a.cex"))
+                .toList();
+        return new RunPage(command, result, rows, new RunReport(command, result).json());
     }
 
     /** A copy with another title, description and root cause. */
