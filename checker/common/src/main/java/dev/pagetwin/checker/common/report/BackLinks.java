@@ -9,7 +9,10 @@ public final class BackLinks {
 
     private BackLinks() {}
 
-    /** @param owners the pages below the index that link to this one */
+    /**
+     * @param owners the pages below the index that link to this one
+     * @throws IllegalArgumentException if the page has no header
+     */
     public static String addTo(String page, Target index, List<Target> owners) {
         int header = page.indexOf("<header");
         if (header < 0) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The index of {@code --html}, for each command that writes one. */
-class IndexTest {
+class HtmlIndexTest {
     private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
     private static final String BUG = "unuse-forgets-restore";
     private static final String BROKEN = ForgetfulDesign.class.getName();
