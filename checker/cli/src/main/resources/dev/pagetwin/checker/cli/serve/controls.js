@@ -452,14 +452,13 @@ document.addEventListener("keydown", event => {
   if (isText(event)) return field.focus();
   const isTyping = event.target === field && (field.value !== "" || changing);
   const isChoosing = isTyping || next.contains(event.target);
-  const scrollsPane = event.target.matches(".pane") && !["ArrowLeft", "ArrowRight"].includes(event.key);
   if (event.key === "Escape" && runningSearch) runningSearch.abort();
   else if (event.key === "Escape") {
     stopChanging();
     field.value = "";
     showMode();
     filter();
-  } else if (event.target.matches("select, pre") || scrollsPane) {
+  } else if (event.target.matches("select, pre")) {
     // The report would move its own selection.
     event.stopPropagation();
     return;

@@ -249,6 +249,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void laterStepsSurviveAnInsertionAReloadADownloadAndBack() throws Exception {
         open(shared.address());
         enterWithoutWaiting(RUN.toArray(String[]::new));
@@ -267,6 +268,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void anyLineCanBeRemovedOrChangedAndAnImpossibleOneSaysWhatItNeeds() throws Exception {
         openSteps(RUN);
         click("#line-2 .pick");
@@ -292,6 +294,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void aWrongResultFailsAsInReplay() throws Exception {
         List<String> file = List.of("mmap mte=yes", "fault", "stg tag=7", "ldg = 3", "fork", "finish");
         openSteps(file);
@@ -303,6 +306,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void theSearchFindsLostTagsFromAnEmptyMachineAndASaveRunsTheNewCode() throws Exception {
         serve("--design", saveDesign(NEVER_RESTORES));
         click("#search");
@@ -537,6 +541,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void aBareStepActsOnTheChosenPage() throws Exception {
         open(shared.address());
         enter("mmap mte=yes", "fault", "stg tag=7");
@@ -555,6 +560,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void everyLineMeansWhatItDoesInAStepFile() throws Exception {
         open(shared.address());
         enter("mmap", "mmap va=1 len=1", "# a comment", "profile device=sync", "finsh");
@@ -574,6 +580,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void aDoubleClickIsOneStepAndOneEntryInTheHistory() throws Exception {
         openSteps(List.of("mmap mte=yes", "fault"));
         int entries = browser.eval("navigation.entries().length").getAsInt();
@@ -584,6 +591,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void escapeCancelsASearchAndAStoppedServerLosesNothing() throws Exception {
         serve();
         for (int search = 0; search < 2; search++) {
@@ -601,6 +609,7 @@ class ServeInBrowserTest {
     }
 
     @Test
+    @Tag("nightly")
     void aSeededBugWithAnInsertedForkDownloadsAsACounterexample() throws Exception {
         serve("unuse-forgets-restore");
         press("ArrowUp", "ArrowLeft");
