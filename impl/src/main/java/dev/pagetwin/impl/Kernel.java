@@ -12,8 +12,6 @@ import dev.pagetwin.impl.rep.RepCheck;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.RacingAccess;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -107,20 +105,6 @@ public final class Kernel extends KernelPaths {
 
     public Tuning tuning() {
         return core.tuning;
-    }
-
-    public List<Class<?>> archClasses() {
-        List<Class<?>> classes = new ArrayList<>();
-        classes.add(core.arch.getClass());
-        boolean hasContpte = core.geometry.cont() > 1;
-        if (hasContpte) {
-            classes.add(core.mms.tables().getClass());
-        }
-        boolean hasDynamicTagStorage = !core.geometry.regions().isEmpty();
-        if (hasDynamicTagStorage) {
-            classes.add(core.storage.getClass());
-        }
-        return classes;
     }
 
     public DesignHooks designState() {

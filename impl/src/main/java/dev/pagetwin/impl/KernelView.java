@@ -13,6 +13,7 @@ import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.SwapDeviceState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.id.VpnNo;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -371,6 +372,15 @@ public final class KernelView {
         k.designState.leakedTags(report);
         k.storage.leakedTags(report);
         k.tagAccess.buffers().reportLeaks(report);
+    }
+
+    /** The {@link Holdings} of the arch code, of tag storage and of the allocator of tag buffers. */
+    public void listHoldings(BiConsumer<String, String> out) {
+        if (k.arch instanceof Holdings arch) {
+            arch.listHoldings(out);
+        }
+        k.storage.listHoldings(out);
+        k.tagAccess.buffers().listHoldings(out);
     }
 
     void watchQueries(QueryWatch ofTags, QueryWatch ofPtes) {

@@ -16,7 +16,7 @@ import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 
 /** Visits the PTEs of one kind in all address spaces, for the invariants. */
-final class PteWalker {
+public final class PteWalker {
     private PteWalker() {}
 
     interface Visitor<P extends Pte> {
@@ -28,7 +28,7 @@ final class PteWalker {
      * reports: a process and an address, or "somebody" and an offset in the shmem file. {@code restored} is the content
      * that a fault would bring back.
      */
-    interface NonPresentVisitor {
+    public interface NonPresentVisitor {
         void visit(Object owner, Id at, Page restored, Content stored);
     }
 
@@ -70,7 +70,7 @@ final class PteWalker {
      * Visits the content that is reached by other means than a present PTE: swap entries, migration entries, the page
      * that a swap fault is about to map, and the shmem file. The visitor gets the page as a fault would restore it.
      */
-    static void nonPresent(Machine m, NonPresentVisitor visitor) {
+    public static void nonPresent(Machine m, NonPresentVisitor visitor) {
         swapped(m, (mm, va, entry, stored) -> visitor.visit(mm, va, afterSwapIn(m, entry.slot()), stored));
         migrating(m, (mm, va, entry, stored) -> visitor.visit(mm, va, m.page(m.migrationTarget(entry.page())), stored));
         m.mms().forEach((id, mm) -> {

@@ -159,7 +159,7 @@ public final class StepShow {
         List<Counterexample.Step> steps = Counterexample.stepsOf(run);
         writeIfRequested(
                 html,
-                () -> CexPage.ofPassing(title, /* preset= */ "by-hand", steps, recording, design)
+                () -> CexPage.ofPassing(title, /* preset= */ "by-hand", recording, design)
                         .html());
         writeIfRequested(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
     }
@@ -242,14 +242,16 @@ public final class StepShow {
                 command.out().println("These steps no longer fail. The file has recorded:");
             }
             if (command.isQuiet()) {
-                command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(replayed)));
+                command.out().println(Output.oneLine(cex.id() + ": " + FailureSentence.of(replayed, recording)));
                 return;
             }
             command.print(CexText.lines(replayed, recording, command.colours()));
             if (design == null) {
                 command.out().println();
-                command.print(
-                        Wrap.words("", "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)));
+                command.print(Wrap.words(
+                        "",
+                        "Shown as recorded, not replayed: " + DesignTarget.unknownDesignMessage(cex)
+                                + ". The states are the specification's."));
             }
         }
     }

@@ -34,7 +34,7 @@ class FirstFormatsTest {
     @Test
     void counterexampleReproducesItsSeededBug() {
         CliRun result = CliRun.of("replay", FILES.resolve("unuse-forgets-restore.cex"));
-        assertThat(result.words()).contains("page p0 should read tag 1, reads 0", "PASS: 1 seeded");
+        assertThat(result.words()).contains("the tags of page p0 are 0, but must be 1", "PASS: 1 seeded");
     }
 
     @Test

@@ -161,7 +161,7 @@ class ReferenceBugTest {
     void aFailureOfADesignOfTheSuiteIsKeptLikeOneOfTheReference() throws Exception {
         breakPath("vma", "Zap", "k\\.arch\\.zapPte\\(.*", "");
         CliRun found = withBrokenReference("check", "--design=" + TrackingHooks.class.getName(), "--out=" + temp);
-        assertThat(found.out()).contains("impl/path/vma/Zap.java", "copy it to counterexamples/fixed");
+        assertThat(found.out()).containsPattern("\\bZap\\b").contains(" ran impl/", "copy it to counterexamples/fixed");
         String file = CexFiles.listFilesBelow(temp).get(0).toString();
 
         assertThat(withBrokenReference("replay", file).code()).isEqualTo(ExitCode.FAIL);

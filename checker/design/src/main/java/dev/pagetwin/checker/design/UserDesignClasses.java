@@ -1,10 +1,14 @@
 package dev.pagetwin.checker.design;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.design.trace.ProbedImplLoader;
 import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.model.design.DesignClasses;
 import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.op.Op;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -27,6 +31,11 @@ public final class UserDesignClasses implements DesignClasses {
     @Override
     public Design load(String name, List<Path> classpath) throws DesignException {
         return UserDesign.load(name, classpath);
+    }
+
+    @Override
+    public List<String> implClassesOfLastStep(String design, Bounds bounds, Compare compare, List<Op> ops) {
+        return ProbedImplLoader.classesOfLastStep(design, bounds, compare, ops);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.pagetwin.impl.arch.adi;
 
+import dev.pagetwin.impl.Holdings;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -8,6 +9,7 @@ import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
@@ -24,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * space may rely on. The flag is set when a page is zeroed, or gets the tags of a page with the flag. It is also set
  * when a PTE allows tag access, even if the tags were never initialised.
  */
-public class Adi implements ArchHooks {
+public class Adi implements ArchHooks, Holdings {
     private static final int DESCRIPTORS = 2;
     private static final int PAGES_PER_DESCRIPTOR = 2;
 
@@ -243,6 +245,21 @@ public class Adi implements ArchHooks {
                 if (users > entries) {
                     report.accept("descriptor " + descriptor + " of mm " + mm + ": " + users + " users for " + entries
                             + " swap or migration entries");
+                }
+            }
+        }
+    }
+
+    @Override
+    public void listHoldings(BiConsumer<String, String> out) {
+        for (int mm = 0; mm < stores.length; mm++) {
+            TagStore store = stores[mm];
+            for (int descriptor = 0; descriptor < store.descriptors(); descriptor++) {
+                if (store.users(descriptor) > 0) {
+                    String last = store.end(descriptor) == store.start(descriptor) ? "" : "-v" + store.end(descriptor);
+                    out.accept(
+                            "descriptor " + descriptor + " of mm " + mm,
+                            "for v" + store.start(descriptor) + last + ", user count " + store.users(descriptor));
                 }
             }
         }

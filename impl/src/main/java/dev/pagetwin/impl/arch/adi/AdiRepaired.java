@@ -7,6 +7,7 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -166,6 +167,16 @@ public class AdiRepaired extends Adi {
         for (int offset = 0; offset < env().geometry().offsets(); offset++) {
             if (file.get(offset) != null && !env().fileSwapped(offset)) {
                 report.accept("saved tags of offset o" + offset + ", which is not in swap");
+            }
+        }
+    }
+
+    @Override
+    public void listHoldings(BiConsumer<String, String> out) {
+        super.listHoldings(out);
+        for (int offset = 0; offset < env().geometry().offsets(); offset++) {
+            if (file.get(offset) != null) {
+                out.accept("saved tags of offset o" + offset, "present");
             }
         }
     }

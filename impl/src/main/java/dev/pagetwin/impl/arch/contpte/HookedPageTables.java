@@ -78,7 +78,7 @@ public final class HookedPageTables extends ContpteUnderTest {
         return PteCodec.canonical(pte);
     }
 
-    /** The checker compares the PTEs with the specification's. A manager would zap the same one for ever. */
+    // The checker compares the PTEs with the specification's. A manager would zap the same one for ever.
     private void requireCleared(String hook, int mm, int va, int count) {
         for (int i = va; i < va + count && frames.freeListener() != null; i++) {
             if (words()[at(mm, i)] != PteCodec.NONE) {

@@ -1,11 +1,13 @@
 package dev.pagetwin.impl.arch.mte;
 
+import dev.pagetwin.impl.Holdings;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Threshold;
 import dev.pagetwin.impl.arch.mte.store.SlabTagStore;
 import dev.pagetwin.impl.arch.mte.store.SpillingTagStore;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -18,7 +20,7 @@ import java.util.function.Consumer;
  * <p>Nothing tells this class when a slot loses {@code SWAP_HAS_CACHE}. So every few slot reads it scans the prefetched
  * slots, with {@link #endPrefetches}, and releases the tags of those that have lost the flag.
  */
-public class MteSpilled extends MteSwapTags {
+public class MteSpilled extends MteSwapTags implements Holdings {
 
     private int readsSinceScan;
 
@@ -59,15 +61,25 @@ public class MteSpilled extends MteSwapTags {
     @Override
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
-        // With every key declared needed, this call releases nothing and only counts.
-        int prefetched = hasStore() ? tagStore().endPrefetches(/* needed= */ _ -> true) : 0;
         // Each read since the last scan has prefetched at most one more slot.
-        if (prefetched > keptAtLastScan + readsBetweenScans()) {
+        if (prefetchedSlots() > keptAtLastScan + readsBetweenScans()) {
             report.accept("prefetched tags that no swap-in needs");
         }
         if (readsSinceScan < 0 || readsSinceScan >= readsBetweenScans()) {
             report.accept("prefetched tags, whose next scan is not due in time");
         }
+    }
+
+    @Override
+    public void listHoldings(BiConsumer<String, String> out) {
+        if (prefetchedSlots() > 0) {
+            out.accept("prefetched tags", "slot count " + prefetchedSlots());
+        }
+    }
+
+    private int prefetchedSlots() {
+        // With every key declared needed, this call releases nothing and only counts.
+        return hasStore() ? tagStore().endPrefetches(/* needed= */ _ -> true) : 0;
     }
 
     /** Skips a page that has tags. It may never have left the swap cache, so its slot may not be prefetched. */

@@ -11,6 +11,7 @@ import dev.pagetwin.impl.arch.TagStorageHooks;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.BitSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -106,7 +107,7 @@ public final class HookedTagStorage extends TagStorage {
         requireUsedBlocksTaken(head, pages);
     }
 
-    /** The checker compares the blocks with the specification's. A manager has only this test. */
+    // The checker compares the blocks with the specification's. A manager has only this test.
     private void requireUsedBlocksTaken(@PfnNo int head, int pages) {
         if (frames.freeListener() != null) {
             layout.forEachBlock(head, pages, (block, _) -> {
@@ -191,6 +192,12 @@ public final class HookedTagStorage extends TagStorage {
                 report.accept("block p" + block + ", which holds no tags and is not released");
             }
         }
+    }
+
+    @Override
+    public void listHoldings(BiConsumer<String, String> out) {
+        super.listHoldings(out);
+        IntStream.range(0, taken.length).filter(this::isTaken).forEach(block -> out.accept("block p" + block, "taken"));
     }
 
     private boolean shouldBeReleased(@PfnNo int block) {

@@ -3,6 +3,7 @@ package dev.pagetwin.impl.arch.tagstorage;
 import dev.pagetwin.impl.FreeListener;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.HardwareListener;
+import dev.pagetwin.impl.Holdings;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.TagRegion;
@@ -10,6 +11,7 @@ import dev.pagetwin.impl.Tuning.Claim;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.Arrays;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -40,7 +42,7 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  * <p>A page may get tags before it has storage. Those tags are <em>parked</em> in a map by PFN, until the page gets
  * storage or is freed.
  */
-public class TagStorage {
+public class TagStorage implements Holdings {
     protected final Frames frames;
 
     final BlockLayout layout;
@@ -418,6 +420,13 @@ public class TagStorage {
                 String why = frames.isFree(Ids.pfn(pfn)) ? "is free" : "has tag storage";
                 report.accept("the saved tags of page p" + pfn + ", which " + why);
             }
+        }
+    }
+
+    @Override
+    public void listHoldings(BiConsumer<String, String> out) {
+        for (int pfn : parkedTagsByPfn.keySet().toSortedArray()) {
+            out.accept("saved tags of page p" + pfn, "present");
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.impl.path.shared;
 
 import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Holdings;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -20,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A hook may allocate only if the kernel calls it between {@link #beginAllocations} and {@link #endAllocations}.
  */
-public final class TagBuffers {
+public final class TagBuffers implements Holdings {
     /** The garbage with which a new buffer is filled, so that reading it before writing it gives wrong tags. */
     private static final byte UNINITIALISED_BYTE = 0x5a;
 
@@ -113,6 +115,13 @@ public final class TagBuffers {
     public void reportLeaks(Consumer<String> report) {
         if (hasLostLiveBuffer() || hasLeakedBeforeSnapshot()) {
             report.accept("a tag buffer that was never freed");
+        }
+    }
+
+    @Override
+    public void listHoldings(BiConsumer<String, String> out) {
+        if (!liveBuffers.isEmpty()) {
+            out.accept("tag buffer", liveBuffers.size() + " allocated");
         }
     }
 

@@ -79,7 +79,7 @@ public sealed interface Bulk extends Op {
     }
 
     /** Faults in each page for writing and stores {@code data} in it, using consecutive frames from {@code page} on. */
-    @Operation(kernel = "do_anonymous_page", by = PROGRAM, text = "{mm} fills the range from {va}")
+    @Operation(kernel = "do_anonymous_page", by = PROGRAM, text = "{mm} fills {va} in one call")
     record Populate(MmId mm, Va va, int len, Pfn page, int data) implements Bulk {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -99,7 +99,7 @@ public sealed interface Bulk extends Op {
      * @param objects the number of heap objects in each page. All granules of an object get the same tag
      * @param tag the highest tag to use
      */
-    @Operation(kernel = Operation.HARDWARE, by = PROGRAM, text = "{mm} tags the range from {va}")
+    @Operation(kernel = Operation.HARDWARE, by = PROGRAM, text = "{mm} tags {va} in one call")
     record SetTags(MmId mm, Va va, int len, int objects, int tag) implements Bulk {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -130,7 +130,7 @@ public sealed interface Bulk extends Op {
      * Swaps out each order-0 folio of the range, to the free slots from {@code slot} on. A page that cannot be swapped
      * out stays in memory, and the sequence goes on.
      */
-    @Operation(kernel = "shrink_folio_list", by = PROGRAM, text = "{mm} swaps out the range from {va}")
+    @Operation(kernel = "shrink_folio_list", by = PROGRAM, text = "{mm} swaps out {va} in one call")
     record SwapOut(MmId mm, Va va, int len, SlotId slot) implements Bulk {
         @Override
         public @Nullable Rejection guard(Machine m) {
@@ -144,7 +144,7 @@ public sealed interface Bulk extends Op {
     }
 
     /** Swaps in each swapped page of the range and frees its slot if unused. Uses free frames from {@code page} on. */
-    @Operation(kernel = "do_swap_page", by = PROGRAM, text = "{mm} swaps in the range from {va}")
+    @Operation(kernel = "do_swap_page", by = PROGRAM, text = "{mm} swaps in {va} in one call")
     record SwapIn(MmId mm, Va va, int len, Pfn page) implements Bulk {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -8,13 +8,13 @@ import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.RecordedStep;
 import dev.pagetwin.checker.model.report.ReplayCommands;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.script.steps.FinishKeyword;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Finishing;
 import java.util.ArrayList;
@@ -52,12 +52,11 @@ final class ServedPages {
         Counterexample cex = page.cex();
         String replay = replayCommand(page);
         CexPage report = cex == null
-                ? CexPage.ofPassing(
-                        page.headline().message(), PRESET, Counterexample.stepsOf(page.run()), recording, design)
+                ? CexPage.ofPassing(page.headline().message(), PRESET, recording, design)
                 : CexPage.ofFailure(cex, recording, design, replay);
         List<Row> rows = new ArrayList<>();
         for (int line = 1; line <= page.text().size(); line++) {
-            rows.add(rowOf(page, line));
+            rows.add(rowOf(page, recording, line));
         }
         Map<String, Object> values = valuesOf(page.headline(), rows, version);
         values.put("replay", replay);
@@ -84,7 +83,7 @@ final class ServedPages {
                 RecordedRun.of(ServedMachineSizes.defaultMachineFor(reference), reference, Compare.STATE, List.of());
         Map<String, Object> values = valuesOf(headline, rows, version);
         values.put("hasNoRun", true);
-        return withControls(CexPage.ofPassing(headline.message(), PRESET, List.of(), boot, reference), values);
+        return withControls(CexPage.ofPassing(headline.message(), PRESET, boot, reference), values);
     }
 
     private static Map<String, Object> valuesOf(Headline headline, List<Row> rows, int version) {
@@ -114,7 +113,8 @@ final class ServedPages {
         RecordedRun recording = cex != null && ops.size() > ServedModel.maxSteps(bounds)
                 ? RecordedRun.of(cex, design)
                 : RecordedRun.of(bounds, design, page.model().compare(), ops);
-        if (recording.lastStep() != ops.size() || (recording.divergence() == null) != (cex == null)) {
+        if (recording.stepsIn(RecordedStep.Phase.CHECKED).size() != ops.size()
+                || (recording.divergence() == null) != (cex == null)) {
             throw design.exceptionForUnrepeatedFailure();
         }
         return recording;
@@ -133,22 +133,22 @@ final class ServedPages {
                 : DesignCommands.replay(PageRun.FILE_NAME, model.design(), model.compare());
     }
 
-    private static Row rowOf(PageRun page, int line) {
+    private static Row rowOf(PageRun page, RecordedRun recording, int line) {
         String text = page.text().lines().get(line - 1);
         String code = text.split("#", 2)[0];
         int before = page.stepsAfter(line - 1);
         int after = page.stepsAfter(line);
         boolean isFinish = List.of(code.strip().split("\\s+")).contains(FinishKeyword.WORD);
         boolean takesStep = after > before && !isFinish;
-        Result result = takesStep ? page.run().results().get(after - 1) : Result.OK;
-        boolean showsResult = !result.equals(Result.OK) && !code.contains(" = ");
+        boolean showsResult =
+                takesStep && (!code.contains(" = ") || recording.step(after).hasWrongResult());
         MarkedLine mark = page.markOf(line);
         return new Row(
                 line,
                 text,
                 after,
                 takesStep,
-                showsResult ? result.text() : "",
+                showsResult ? recording.step(after).resultText() : "",
                 /* isUnreached= */ page.endsAbove(line),
                 mark.badge(),
                 mark.reasons(),
@@ -158,8 +158,9 @@ final class ServedPages {
     private static List<Substep> stepsAfterLastLine(PageRun page, RecordedRun recording) {
         int steps = page.run().ops().size();
         List<Substep> added = substeps(page, page.stepsAfter(page.text().size()), steps);
-        for (RecordedRun.ProgressCheckStep step : recording.progressCheckSteps()) {
-            added.add(new Substep(++steps, OpText.brief(step.op()), /* fails= */ false));
+        for (RecordedStep step :
+                recording.steps().subList(steps, recording.steps().size())) {
+            added.add(new Substep(step.number(), OpText.brief(step.op()), /* fails= */ false));
         }
         return added;
     }

@@ -59,6 +59,14 @@ class PageRunTest {
     }
 
     @Test
+    void aLineHasTheDesignsResult() {
+        ServedModel model =
+                model(SeededBugs.named("failed-save-reports-success").file());
+        assertThat(ServedPages.mainPage(new LivePage(model).run(), /* version= */ 1))
+                .contains("gives ok, expected failed ENOMEM");
+    }
+
+    @Test
     void everyOperationHasAnActor() {
         Bounds bounds = open(null).run().bounds();
         for (OpKind kind : Ops.KINDS) {

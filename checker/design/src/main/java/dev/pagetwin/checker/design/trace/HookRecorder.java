@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
+import dev.pagetwin.impl.Holdings;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -106,7 +107,8 @@ public final class HookRecorder implements CallTracer {
      * The kernel must call the returned proxy. {@code onAttach} gets the proxy of the services at each {@code attach}.
      */
     public DesignHooks wrap(DesignHooks design, Consumer<Object> onAttach) {
-        Class<?>[] hookInterfaces = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
+        Class<?>[] hookInterfaces = Stream.of(
+                        ArchHooks.class, PageTableHooks.class, TagStorageHooks.class, Holdings.class)
                 .filter(hookInterface -> hookInterface.isInstance(design))
                 .toArray(Class<?>[]::new);
         return (DesignHooks) Invocation.newProxy(hookInterfaces, call -> {

@@ -102,7 +102,7 @@ class CexPageTest {
         Counterexample cex = Pages.of("unuse-forgets-restore").withBug(null);
         RecordedRun recording = RecordedRun.of(cex, Designs.reference());
         assertThat(CexPage.ofFailure(cex, recording, Designs.reference(), "").html())
-                .contains("class Unuse ");
+                .contains("step 10 ran <button", "Unuse", "<code>package dev.pagetwin.impl");
     }
 
     // ---- bad text

@@ -11,13 +11,10 @@ import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
-import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
-import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.guard.ThrowSites;
 import dev.pagetwin.checker.model.report.FailureAdvice;
-import dev.pagetwin.checker.model.report.FailureAdvice.CheckoutPaths;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
@@ -25,12 +22,9 @@ import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Discrepancy;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
-import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
-import dev.pagetwin.spec.preset.Presets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -43,11 +37,9 @@ class FailureAdviceTest {
     private static final Path ROOT = Path.of(System.getProperty("pagetwin.root"));
 
     @Test
-    void bothFilesOfEachOperationExist() {
+    void theRuleOfEachOperationHasAFile() {
         for (OpKind kind : Ops.KINDS) {
-            assertThat(ROOT.resolve(CheckoutPaths.implementationFile(kind.type())))
-                    .isRegularFile();
-            assertThat(ROOT.resolve(CheckoutPaths.specificationFile(kind.type())))
+            assertThat(ROOT.resolve(FailureAdvice.specificationFile(kind.type())))
                     .isRegularFile();
         }
     }
@@ -57,15 +49,15 @@ class FailureAdviceTest {
         Path file = Counterexamples.directory().resolve("fixed/large-swap-in-drops-tags.cex");
         Counterexample cex = Counterexamples.load(file);
         Design design = Designs.named(cex.design());
-        assertThat(FailureAdvice.placesToLookAt(cex, RecordedRun.of(cex, design), design))
-                .containsExactly("step 8 starts in impl/src/main/java/dev/pagetwin/impl/path/large/LargeSwapIn.java");
+        assertThat(String.join("\n", FailureAdvice.placesToLookAt(cex, RecordedRun.of(cex, design), design)))
+                .startsWith("step 8 ran impl/src/main/java/dev/pagetwin/impl/")
+                .contains("LargeSwapIn");
         assertThat(String.join("\n", FailureAdvice.nextStepLines(cex, design, file)))
                 .contains(
                         ROOT.resolve("checker/pagetwin")
                                 .toAbsolutePath()
                                 .normalize()
                                 .toString(),
-                        "arch code: impl/src/main/java/dev/pagetwin/impl/arch/mte/MteCached.java",
                         "copy it to counterexamples/fixed");
     }
 
@@ -77,7 +69,7 @@ class FailureAdviceTest {
                 Compare.STATE,
                 "mmap mte=yes; fault; stg tag=7; reclaim.add-to-swap; reclaim.unmap; munmap; zap");
         assertThat(String.join("\n", FailureAdvice.nextStepLines(cex, bug.design(), bug.file())))
-                .contains("arch/adi/Adi.java", "known bugs", "to replay: ")
+                .contains("known bugs", "to replay: ")
                 .doesNotContain("to keep it");
     }
 
@@ -132,24 +124,6 @@ class FailureAdviceTest {
         assertThat(FailureAdvice.placesToLookAt(cex, recording, throwing))
                 .as("the first run keeps its own line")
                 .containsExactly("thrown at Throws.java:3, in zapPte");
-    }
-
-    @Test
-    void theArchCodeOfEachOfOurDesignsExists() {
-        List<Design> designs = new ArrayList<>(Designs.ALL);
-        designs.add(SuiteDesigns.load(FoldingHooks.class, ""));
-        designs.add(SuiteDesigns.load(LazyBlockHooks.class, ""));
-        for (Design design : designs) {
-            for (String preset : List.of("tiny-swap", "contpte+fork", "tag-storage+zap")) {
-                Bounds bounds = Presets.get(preset).bounds();
-                if (design.skipReason(bounds) == null) {
-                    assertThat(CheckoutPaths.archSourceFiles(
-                                    design, bounds.withProfile(design.adaptProfile(bounds.profile()))))
-                            .isNotEmpty()
-                            .allSatisfy(file -> assertThat(ROOT.resolve(file)).isRegularFile());
-                }
-            }
-        }
     }
 
     @Test

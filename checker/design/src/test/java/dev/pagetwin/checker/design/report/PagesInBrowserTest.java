@@ -190,11 +190,51 @@ class PagesInBrowserTest {
         openCommitted("set-keeps-cont");
         assertThat(browser.text("#detail .first"))
                 .contains("found PTE_CONT only in v2, expected PTE_CONT in 2 valid PTEs, or in none");
-        assertThat(browser.text("#state .failure mark")).isEqualTo("PTE_CONT only in v2");
-        assertThat(rows(".failure", "A v2")).contains("PTE -> p0", "PTE_CONT", "expected: no PTE_CONT");
+        assertThat(rows(".failure", "A v2-v3 contpte")).contains("no PTE_CONT", "PTE_CONT only in v2");
         assertThat(browser.accessibilityViolations()).isEmpty();
         browser.click("#step-2 a");
         assertThat(count("#state .failure")).isZero();
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    void theStepsAfterTheFailureHaveTheDesignsResultsAndStates() throws Exception {
+        openCommitted("tagstorage-v3-blocks");
+        browser.click("#step-4 a");
+        assertThat(rows(".changes", "A v0")).contains("PTE -> p0", "no PTE");
+        browser.click("#step-6 a");
+        assertThat(browser.text("#detail-6"))
+                .contains(
+                        "found ok, expected rejected holds-tags",
+                        "process A would read tag f at v8",
+                        "tags of A v8: found f, expected 0");
+        assertThat(rows(".failure", "A v0")).contains("PTE -> p18 ro", "expected: no PTE");
+        assertThat(rows("table", "p18 refcount")).isNotEmpty().doesNotContain("counter");
+        assertThat(browser.accessibilityViolations()).isEmpty();
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    void noRowIsRedBeforeTheFailureOrContradictsIt() throws Exception {
+        openCommitted("fold-ignores-folios");
+        browser.click("#step-1 a");
+        assertThat(count("#state .differs")).isZero();
+        assertThat(browser.text("#state")).doesNotContain("PTE_CONT");
+
+        openCommitted("fold-accepts-prot-none");
+        assertThat(rows("table", "A v0")).contains("PTE -> p0 none", "PTE_CONT").doesNotContain("no PTE_CONT");
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    @Test
+    void aLeakedObjectIsShownFromItsAllocationOn() throws Exception {
+        openCommitted("adi-zap-leaks-tags");
+        String descriptor = "descriptor 0 of process A";
+        assertThat(rows(".failure", descriptor)).contains("for v0, user count 1");
+        browser.click("#step-4 a");
+        assertThat(rows(".changes", descriptor)).contains("none", "for v0, user count 1");
+        browser.click("#step-3 a");
+        assertThat(rows("table", descriptor)).isEmpty();
         assertThat(browser.errors()).isEmpty();
     }
 
@@ -225,7 +265,7 @@ class PagesInBrowserTest {
         assertThat(browser.text(".fails + li")).startsWith("The check of progress goes on:");
         browser.eval("[...document.querySelectorAll('#steps .op')].find(op => op.innerText === 'zap').click()");
         browser.picture(pictures().resolve("progress.png"));
-        assertThat(browser.text("#detail")).contains("zapPte(", "not implemented", "Recorded only for steps 1 to ");
+        assertThat(browser.text("#detail")).contains("zapPte(", "not implemented", "PTE -> swap s0", "no PTE");
         browser.click("#copy");
         assertThat(browser.eval("getSelection().toString()").getAsString()).isEqualTo("a command");
         assertThat(browser.errors()).isEmpty();

@@ -118,7 +118,9 @@ class UsersSideTest {
         Report report = Report.of("ByAddress", Compare.PROGRESS, SWAP_OUT);
         assertThat(report.cex().divergence().summary()).contains("saved[0:0]");
         assertThat(report.text())
-                .contains("then zap mm=A zapPte(mm=A, va=v0, oldPte=[swap s0 exclusive]) not implemented");
+                .contains(
+                        "The check of progress goes on:",
+                        "zap mm=A a PTE of A is zapped zapPte(mm=A, va=v0, oldPte=[swap s0 exclusive]) not implemented");
     }
 
     @Test

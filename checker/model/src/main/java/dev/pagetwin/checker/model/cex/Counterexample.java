@@ -53,11 +53,7 @@ public record Counterexample(
     private static final String ELLIPSIS = "...";
 
     /** An operation and the specification's result. */
-    public record Step(Op op, Result result) {
-        public boolean wasInVain() {
-            return result instanceof Result.Failed || result instanceof Result.Rejected;
-        }
-    }
+    public record Step(Op op, Result result) {}
 
     /**
      * What a program would notice of the divergence.

@@ -7,6 +7,8 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -85,7 +87,7 @@ public final class OpText {
         OpKind kind = Ops.kindOf(op);
         String text = kind.text();
         for (OpKind.Arg arg : kind.args()) {
-            text = text.replace("{" + arg.name() + "}", ValueText.text(arg.of(op)));
+            text = text.replace("{" + arg.name() + "}", valueInPhrase(arg, op));
         }
         PteRace race = Raced.accessDuring(op);
         if (race != null) {
@@ -98,5 +100,26 @@ public final class OpText {
             text += " while " + racingAccess + " " + race.va();
         }
         return Raced.hasLockRace(op) ? text + " while another CPU holds a lock of the design" : text;
+    }
+
+    /** An address or offset stands for the whole range, such as {@code v0-v15}, if the operation has one. */
+    private static String valueInPhrase(OpKind.Arg arg, Op op) {
+        Object value = arg.of(op);
+        int more = pagesOf(op) - 1;
+        if (more > 0 && value instanceof Id first && (first instanceof Va || first instanceof Offset)) {
+            // The range may end outside the machine, where there are no ids.
+            return first.symbol() + "-" + first.symbol().charAt(0) + (first.index() + more);
+        }
+        return ValueText.text(value);
+    }
+
+    private static int pagesOf(Op op) {
+        for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+            if (arg.of(op) instanceof Integer size
+                    && (arg.name().equals("len") || arg.name().equals("order"))) {
+                return arg.name().equals("len") ? size : 1 << size;
+            }
+        }
+        return 1;
     }
 }

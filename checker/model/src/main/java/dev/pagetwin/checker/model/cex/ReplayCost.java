@@ -106,12 +106,8 @@ public final class ReplayCost {
     }
 
     /** A report shows the states of the last steps. */
-    public static int countStatesThatFitInReport(Counterexample cex) {
-        return (int) Math.min(cex.steps().size(), maxStatesInReport(cex.bounds()));
-    }
-
-    public static long maxStatesInReport(Bounds bounds) {
-        return Math.max(MIN_STATES, REPORT_ROWS / reportRowsPerState(bounds));
+    public static int countStatesThatFitInReport(Bounds bounds) {
+        return (int) Math.max(MIN_STATES, REPORT_ROWS / reportRowsPerState(bounds));
     }
 
     private static long reportRowsPerState(Bounds bounds) {

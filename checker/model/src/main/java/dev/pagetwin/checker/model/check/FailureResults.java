@@ -63,7 +63,7 @@ public final class FailureResults {
         lines.add("");
         lines.addAll(FailureAdvice.relatedFiles(failure, design));
         Counterexample withHarm = failure.withImpact(Counterexample.Impact.atFailingStep(failure, design));
-        String sentence = FailureSentence.of(withHarm);
+        String sentence = FailureSentence.of(withHarm, recording);
         return ModelVerdicts.judge(new Diverged(file.name(), sentence))
                 .withSignature(file.counterexample().id() + ": " + divergence.words())
                 .withDetail(String.join("\n", lines))
@@ -72,8 +72,11 @@ public final class FailureResults {
     }
 
     public static TestResult resultWithoutFile(Counterexample cex) {
-        return ModelVerdicts.judge(new Diverged(cex.id(), FailureSentence.of(cex)))
-                .withSignature(signature(cex.divergence()));
+        return resultWithoutFile(cex, FailureSentence.of(cex));
+    }
+
+    private static TestResult resultWithoutFile(Counterexample cex, String sentence) {
+        return ModelVerdicts.judge(new Diverged(cex.id(), sentence)).withSignature(signature(cex.divergence()));
     }
 
     /** The name of the file that a failure has got, or its usual name if it could not be written. */
@@ -107,7 +110,7 @@ public final class FailureResults {
 
         String replayCommand = ReplayCommands.forCexFile(
                 cex, design, file.toAbsolutePath().normalize().toString());
-        TestResult test = resultWithoutFile(cex)
+        TestResult test = resultWithoutFile(cex, FailureSentence.of(cex, run))
                 .withHtml(() -> CexPage.ofFailure(cex, run, design, replayCommand)
                         .withAdvice(designNotes)
                         .html());

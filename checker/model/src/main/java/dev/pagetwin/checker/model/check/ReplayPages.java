@@ -31,14 +31,11 @@ public final class ReplayPages {
     /** Adds no report to a test that has not passed, or whose states would not fit on a page. */
     static TestResult withPassingRun(
             TestResult test, String preset, Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        if (test.verdict() != Verdict.PASS || ops.isEmpty() || ops.size() > ReplayCost.maxStatesInReport(bounds)) {
+        if (test.verdict() != Verdict.PASS || ops.isEmpty() || ops.size() > ReplayCost.countStatesThatFitInReport(bounds)) {
             return test;
         }
         String title = "No failure in " + Phrases.count(ops.size(), "step") + " of " + design.name();
-        return test.withHtml(() -> Watchdog.watch(() -> {
-            List<Counterexample.Step> steps = Counterexample.stepsOf(Run.of(bounds, design, compare, ops));
-            return CexPage.ofPassing(title, preset, steps, RecordedRun.of(bounds, design, compare, ops), design)
-                    .html();
-        }));
+        return test.withHtml(() -> Watchdog.watch(() -> CexPage.ofPassing(title, preset, RecordedRun.of(bounds, design, compare, ops), design)
+                    .html()));
     }
 }

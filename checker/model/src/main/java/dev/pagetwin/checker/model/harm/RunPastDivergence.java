@@ -124,6 +124,11 @@ public final class RunPastDivergence {
         }
     }
 
+    /** The state whose ghost says what user space has stored after the step. Null if that is unclear. */
+    public static @Nullable Machine stateWithStores(Op op, Machine before, Outcome specOutcome, Result implResult) {
+        return StepImpact.chooseGhostSource(op, before, specOutcome, implResult);
+    }
+
     private static void rethrowIfCausedByPagetwin(Throwable e) {
         // Throws if pagetwin has met a limit or filled the heap. No report needs any other crash.
         CaughtExceptions.findRealFailure(e);

@@ -16,19 +16,42 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** What the text report and the HTML page of a counterexample have in common. */
 public final class CexFacts {
     private CexFacts() {}
 
-    /** Leaves out a wrong result and an exception with a known line, because the report shows them elsewhere. */
-    public static List<Difference> differencesToList(Divergence divergence) {
+    /** Leaves out what the report shows elsewhere: a result beside its step, and an exception with a known line. */
+    public static List<Difference> differencesToList(Divergence divergence, RecordedRun recording) {
         // If the step has thrown, the exception is the first difference.
         boolean hasKnownThrowSite = divergence.throwSite() != null;
+        String shownResult = recording.step(divergence.step()).foundText();
         return readable(divergence).stream()
                 .skip(hasKnownThrowSite ? 1 : 0)
-                .filter(difference -> !difference.isResult())
+                .filter(difference ->
+                        !difference.isResult() || !difference.impl().equals(shownResult))
                 .toList();
+    }
+
+    /** Empty if the replay has failed as the file says. */
+    public static String replayWarning(Divergence recorded, RecordedRun recording) {
+        if (recording.failsAs(recorded)) {
+            return "";
+        }
+        Divergence replayed = recording.divergence();
+        String outcome = replayed == null ? "the implementation matches the specification" : "it " + replayed.summary();
+        return "On replay, " + outcome + ".";
+    }
+
+    /** Says where the expected values come from, if the run goes on past its failure. */
+    public static Optional<String> noteOnLaterSteps(RecordedRun recording) {
+        Divergence failure = recording.divergence();
+        if (failure == null || recording.lastStep() <= failure.step()) {
+            return Optional.empty();
+        }
+        return Optional.of("After step " + failure.step()
+                + ", \"expected\" is what the specification would do from the design's state.");
     }
 
     /**
@@ -73,6 +96,12 @@ public final class CexFacts {
     }
 
     private static String readableValue(StatePath place, String value) {
+        if (place.isLeak()) {
+            return ImplMessages.ofLeak(value);
+        }
+        if (place.endsAt("representation")) {
+            return ImplMessages.withSymbols(value);
+        }
         if (place.endsAt("tags") && value.matches("[0-9a-f]+")) {
             return RunLengths.ofTags(value);
         }

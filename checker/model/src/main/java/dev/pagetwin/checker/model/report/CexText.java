@@ -9,7 +9,6 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Formats a counterexample for the terminal, in lines of at most {@code Wrap.WIDTH} characters. */
 public final class CexText {
@@ -18,30 +17,39 @@ public final class CexText {
     private static final int FIELD_NAME_WIDTH = 10;
 
     private final Counterexample cex;
+    private final RecordedRun recording;
+
+    private final FailureMarks marks;
+
     private final Colours colours;
     private final List<String> lines = new ArrayList<>();
 
-    private CexText(Counterexample cex, Colours colours) {
+    private CexText(Counterexample cex, RecordedRun recording, Colours colours) {
         this.cex = cex;
+        this.recording = recording;
+        this.marks = FailureMarks.of(cex, recording);
         this.colours = colours;
     }
 
     public static List<String> lines(Counterexample cex, RecordedRun recording, Colours colours) {
-        CexText text = new CexText(cex, colours);
-        text.addInErrorColour(FailureSentence.of(cex));
+        CexText text = new CexText(cex, recording, colours);
+        text.addInErrorColour(FailureSentence.of(cex, recording));
         // An untitled file has a generated title and description, which add nothing to the sentence above.
         if (!cex.isUntitled()) {
             text.addHeading(cex.title());
             cex.description().forEach(text::addIndented);
         }
         text.lines.add("");
-        text.addStepsAndFailure(recording);
-        text.addReplayWarning(recording.divergence());
+        text.addStepsAndFailure();
+        String warning = CexFacts.replayWarning(cex.divergence(), recording);
+        if (!warning.isEmpty()) {
+            text.addInErrorColour(warning);
+        }
         if (!cex.why().isEmpty()) {
             text.lines.addAll(Wrap.words("why: ", cex.why()));
         }
         text.addHeading("State changes by step");
-        text.lines.addAll(ObjectTimelines.lines(recording));
+        text.lines.addAll(ObjectTimelines.lines(recording, text.marks));
         CexFacts.explanationsOfBrokenRules(cex).forEach((rule, explanation) -> {
             text.addHeading("The rule " + rule);
             explanation.forEach(text::addIndented);
@@ -53,16 +61,21 @@ public final class CexText {
 
     /** The caller prints the {@link FailureSentence} first. */
     public static List<String> steps(Counterexample cex, RecordedRun recording) {
-        CexText text = new CexText(cex, Colours.PLAIN);
-        text.addStepsAndFailure(recording);
+        CexText text = new CexText(cex, recording, Colours.PLAIN);
+        text.addStepsAndFailure();
         return text.lines;
     }
 
-    private void addStepsAndFailure(RecordedRun recording) {
+    private void addStepsAndFailure() {
         lines.addAll(StepsText.lines(cex, recording));
         lines.add("");
         addBrokenProperties(cex.divergence());
-        addDifferences(cex.divergence());
+        addDifferences(marks.findingsAt(cex.steps().size()));
+        addDifferences(CexFacts.differencesToList(cex.divergence(), recording));
+        FailureSentence.ofLaterHarm(cex, recording).ifPresent(harm -> {
+            lines.addAll(wrapWithHangingIndent(harm));
+            addDifferences(marks.findingsAt(recording.lastStep()));
+        });
     }
 
     private void addBrokenProperties(Divergence divergence) {
@@ -82,8 +95,7 @@ public final class CexText {
         }
     }
 
-    private void addDifferences(Divergence divergence) {
-        List<Difference> differences = CexFacts.differencesToList(divergence);
+    private void addDifferences(List<Difference> differences) {
         differences.stream()
                 .limit(DIFFERENCES_SHOWN)
                 .forEach(difference -> lines.addAll(wrapWithHangingIndent(describe(difference))));
@@ -106,15 +118,6 @@ public final class CexText {
         return wrapped;
     }
 
-    private void addReplayWarning(@Nullable Divergence replayed) {
-        Divergence recorded = cex.divergence();
-        if (replayed == null || !failsAlike(replayed, recorded)) {
-            String outcome =
-                    replayed == null ? "the implementation matches the specification" : "it " + replayed.summary();
-            addInErrorColour("On replay, " + outcome + ".");
-        }
-    }
-
     private void addIndented(String text) {
         lines.addAll(Wrap.words("  ", text));
     }
@@ -126,10 +129,6 @@ public final class CexText {
     private void addHeading(String text) {
         lines.add("");
         Wrap.words("", text).forEach(line -> lines.add(colours.strong(line)));
-    }
-
-    private static boolean failsAlike(Divergence replayed, Divergence recorded) {
-        return replayed.step() == recorded.step() && replayed.failure() == recorded.failure();
     }
 
     private void addField(String name, String value) {

@@ -18,9 +18,11 @@ import java.util.Map;
 final class ContpteTimelines {
     private static final int MAX_NAMED = 4;
 
+    private static final List<ObjectTimeline.Attribute> NO_FLUSH = List.of(ObjectTimeline.Attribute.of("no flush"));
+
     private ContpteTimelines() {}
 
-    static Map<TimelineKind.Key, String> describeBlocks(RecordedRun.StepSnapshot snapshot) {
+    static Map<TimelineKind.Key, String> describeBlocks(StepSnapshot snapshot) {
         Bounds bounds = snapshot.spec().machine().bounds();
         Map<TimelineKind.Key, String> blocks = new LinkedHashMap<>();
         if (!hasContpte(bounds)) {
@@ -51,11 +53,11 @@ final class ContpteTimelines {
         return bounds.cont() > 1;
     }
 
-    static String describeContBits(RecordedRun.StepSnapshot snapshot, MmId mm, List<Va> block) {
+    static String describeContBits(StepSnapshot snapshot, MmId mm, List<Va> block) {
         List<String> with = new ArrayList<>();
         List<String> without = new ArrayList<>();
         for (Va va : block) {
-            if (snapshot.implOnly().hasPteCont(mm, va)) {
+            if (snapshot.hasPteCont(mm, va)) {
                 with.add(va.symbol());
             } else {
                 without.add(va.symbol());
@@ -92,7 +94,7 @@ final class ContpteTimelines {
         if (changes.isEmpty()) {
             return List.of();
         }
-        return List.of(new ObjectTimeline(TimelineKind.TLB, "TLB", /* symbols= */ List.of(), changes));
+        return List.of(new ObjectTimeline(TimelineKind.TLB, "TLB", /* symbols= */ List.of(), NO_FLUSH, changes));
     }
 
     /** The flushed range, and the TLBs that the flush has missed. */
@@ -104,12 +106,9 @@ final class ContpteTimelines {
         return flush.agents().contains(Agent.DEVICE) ? range : range + " but not in devices";
     }
 
-    /** The {@code impl} value only shows a difference from the specification, so it is null here. */
     private static ObjectTimeline.Change flushChange(int step, List<String> ranges) {
-        ObjectTimeline.Attribute before = new ObjectTimeline.Attribute("no flush", /* impl= */ null);
-        ObjectTimeline.Attribute after =
-                new ObjectTimeline.Attribute("flush " + Phrases.first(MAX_NAMED, ranges), /* impl= */ null);
-        return new ObjectTimeline.Change(step, List.of(before), List.of(after));
+        ObjectTimeline.Attribute flush = ObjectTimeline.Attribute.of("flush " + Phrases.first(MAX_NAMED, ranges));
+        return new ObjectTimeline.Change(step, NO_FLUSH, List.of(flush));
     }
 
     static String range(MmId mm, Va first, Va last) {

@@ -15,10 +15,8 @@ import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
@@ -57,17 +55,16 @@ final class DesignEvidence {
 
     private static List<HookCall> hookCallsLatestFirst(RecordedRun recording, int failingStep) {
         List<HookCall> calls = new ArrayList<>();
-        Map<Integer, TracedStep> stepsInOrder = new TreeMap<>(recording.calls());
-        stepsInOrder.forEach((step, traced) -> {
-            String when = step > failingStep ? "at teardown" : "in step " + step;
-            for (TracedCall call : traced.hooks()) {
-                calls.add(new HookCall(call, when, /* isBeforeFailure= */ step < failingStep));
+        for (RecordedStep step : recording.steps()) {
+            TracedStep traced = step.calls();
+            // The steps towards the harm only bring out what has gone wrong before.
+            if (traced == null || step.phase() == RecordedStep.Phase.TOWARDS_HARM) {
+                continue;
             }
-        });
-        // After the failing step, a teardown may have tried to finish all system calls and to free all memory.
-        for (RecordedRun.ProgressCheckStep teardownStep : recording.progressCheckSteps()) {
-            for (TracedCall call : teardownStep.calls().hooks()) {
-                calls.add(new HookCall(call, "at teardown", /* isBeforeFailure= */ false));
+            // After the failing step, a teardown may have tried to finish all system calls and to free all memory.
+            String when = step.number() > failingStep ? "at teardown" : "in step " + step.number();
+            for (TracedCall call : traced.hooks()) {
+                calls.add(new HookCall(call, when, /* isBeforeFailure= */ step.number() < failingStep));
             }
         }
         return calls.reversed();
@@ -114,9 +111,7 @@ final class DesignEvidence {
                 .findFirst()
                 .orElse(null);
         // A recording may cover only some steps, but the monitor needs the failing step's events and the state before.
-        boolean hasStatesAroundFailure =
-                recording.firstRecordedStep() < failure.step() && recording.lastStep() == failure.step();
-        if (monitor == null || !hasStatesAroundFailure) {
+        if (monitor == null || !recording.hasStatesAround(failure.step())) {
             return Optional.empty();
         }
         List<TracedCall> calls = hooksSinceFailure.stream().map(HookCall::call).toList();

@@ -8,16 +8,11 @@ import dev.pagetwin.checker.model.guard.ThrowSite;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.compound.Bulk;
 import dev.pagetwin.spec.op.compound.Raced;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 
 /** The lines of a failure's report that tell the reader where to look, and how to replay the failure. */
 public final class FailureAdvice {
@@ -50,14 +45,14 @@ public final class FailureAdvice {
     public static List<String> placesToLookAt(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
         if (Designs.isBuiltIn(design)) {
-            return isSeededBug(cex) ? List.of() : placesInImplementation(cex);
+            return isSeededBug(cex) ? List.of() : placesInImplementation(cex, design);
         }
         return design.probe().tracesCalls() ? placesInHooks(failure, recording, design) : List.of();
     }
 
-    private static List<String> placesInImplementation(Counterexample cex) {
+    private static List<String> placesInImplementation(Counterexample cex, Design design) {
         List<String> lines = new ArrayList<>(thrownAt(cex.divergence()));
-        lines.add("step " + cex.ops().size() + " starts in " + CheckoutPaths.implementationFile(lastOperation(cex)));
+        lines.addAll(LastStepClasses.lines(cex, design));
         return lines;
     }
 
@@ -88,8 +83,7 @@ public final class FailureAdvice {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
-        lines.add("the rule of step " + cex.ops().size() + ": " + CheckoutPaths.specificationFile(lastOperation(cex)));
-        CheckoutPaths.archSourceFiles(design, cex.bounds()).forEach(file -> lines.add("arch code: " + file));
+        lines.add("the rule of step " + cex.ops().size() + ": " + specificationFile(lastOperation(cex)));
         if (hasKnownBug(design)) {
             lines.add(design.name() + " models a published design with known bugs; see pagetwin list bugs");
         } else if (SuiteDesigns.contains(design)) {
@@ -111,48 +105,8 @@ public final class FailureAdvice {
         return Designs.ALL.contains(design) && SeededBugs.ALL.stream().anyMatch(bug -> bug.design() == design);
     }
 
-    /**
-     * Names the source files that have to do with a built-in design's failure, relative to the top of the source tree.
-     */
-    public static final class CheckoutPaths {
-        private CheckoutPaths() {}
-
-        public static List<String> archSourceFiles(Design design, Bounds bounds) {
-            Set<Class<?>> classes = new LinkedHashSet<>(design.origin().classes());
-            // Boot a kernel to learn which classes it uses. A nested class is in the file of its nest host.
-            design.boot(bounds).archClasses().forEach(type -> classes.add(type.getNestHost()));
-            return classes.stream().map(CheckoutPaths::sourceOf).toList();
-        }
-
-        public static String implementationFile(Class<?> operation) {
-            // The kernel saves and restores its state itself, so this operation has no file of its own.
-            if (operation == Bulk.Snapshot.class) {
-                return sourceOf(Kernel.class);
-            }
-            boolean isBulk = Bulk.class.isAssignableFrom(operation);
-            String directory = isBulk ? "bulk/" : "path/" + subpackageOf(operation) + "/";
-            return "impl/src/main/java/dev/pagetwin/impl/" + directory + fileOf(operation);
-        }
-
-        public static String specificationFile(Class<?> operation) {
-            return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
-        }
-
-        private static String sourceOf(Class<?> type) {
-            String module = type.getName().startsWith(Kernel.class.getPackageName()) ? "impl" : "checker/model";
-            return module + "/src/main/java/" + type.getName().replace('.', '/') + ".java";
-        }
-
-        /**
-         * The last part of the operation's package, which has the same name in {@code spec/op} and {@code impl/path}.
-         */
-        private static String subpackageOf(Class<?> operation) {
-            String packageName = operation.getPackageName();
-            return packageName.substring(packageName.lastIndexOf('.') + 1);
-        }
-
-        private static String fileOf(Class<?> type) {
-            return type.getNestHost().getSimpleName() + ".java";
-        }
+    /** Relative to the top of the source tree. */
+    public static String specificationFile(Class<?> operation) {
+        return "spec/src/main/java/" + operation.getNestHost().getName().replace('.', '/') + ".java";
     }
 }

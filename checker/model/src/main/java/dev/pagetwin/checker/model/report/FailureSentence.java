@@ -8,6 +8,7 @@ import dev.pagetwin.checker.model.harm.StoreHistory.Kind;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.StatePath;
+import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Ldg;
@@ -17,6 +18,7 @@ import dev.pagetwin.spec.op.compound.Raced;
 import dev.pagetwin.spec.state.MmId;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -32,20 +34,40 @@ public final class FailureSentence {
     private final Divergence failure;
     private final Counterexample.Step failingStep;
 
+    /** Null if only the file is at hand. */
+    private final @Nullable RecordedRun recording;
+
     private final StoreHistory stores = new StoreHistory();
 
-    private FailureSentence(Counterexample cex) {
+    private FailureSentence(Counterexample cex, @Nullable RecordedRun recording) {
         this.cex = cex;
+        this.recording = recording;
         this.failure = cex.divergence();
         this.failingStep = cex.steps().getLast();
-        for (Counterexample.Step step : cex.steps()) {
+        for (Counterexample.Step step : cex.allSteps()) {
             stores.add(step.op(), step.result());
         }
     }
 
     /** In lower case, without a full stop. It is about the kernel's state if no effect on the program is known. */
     public static String of(Counterexample cex) {
-        return new FailureSentence(cex).describe();
+        return new FailureSentence(cex, /* recording= */ null).describe();
+    }
+
+    /** Like {@link #of(Counterexample)}, but also has the values of a wrong read that only later steps bring about. */
+    public static String of(Counterexample cex, RecordedRun recording) {
+        return new FailureSentence(cex, recording).describe();
+    }
+
+    /** The harm, as of the last step. Empty unless steps after the failing one lead to it, and have all run. */
+    public static Optional<String> ofLaterHarm(Counterexample cex, RecordedRun recording) {
+        Counterexample.Impact effect = cex.impact();
+        if (effect == null || effect.steps().isEmpty() || !recording.reachesHarmOf(cex)) {
+            return Optional.empty();
+        }
+        // The last step need not read anything.
+        String harm = new FailureSentence(cex, recording).describeEffect(effect, /* reads= */ "would read");
+        return Optional.of("after step " + recording.lastStep() + ", " + harm);
     }
 
     private String describe() {
@@ -55,12 +77,12 @@ public final class FailureSentence {
         }
         WrongValue read = wrongValueReadByFailingStep();
         if (read != null) {
-            return read.sentence();
+            return read.sentence("reads");
         }
         Counterexample.Impact effectOnProgram = cex.impact();
         boolean hasThrown = failure.throwSite() != null;
         if (effectOnProgram != null && !hasThrown) {
-            return describeEffect(effectOnProgram);
+            return describeEffect(effectOnProgram, "reads");
         }
         return describeKernelState();
     }
@@ -68,8 +90,8 @@ public final class FailureSentence {
     // ---- case 1: the failing step has itself read a wrong value
 
     private record WrongValue(MmId process, String found, String place, String expected, boolean hasStoredExpected) {
-        String sentence() {
-            return "process " + process + " reads " + found + " at " + place
+        String sentence(String reads) {
+            return "process " + process + " " + reads + " " + found + " at " + place
                     + (hasStoredExpected ? ", but stored " : " instead of ") + expected;
         }
     }
@@ -97,17 +119,19 @@ public final class FailureSentence {
 
     // ---- case 2: the counterexample records an effect that the program can see
 
-    private String describeEffect(Counterexample.Impact effect) {
+    private String describeEffect(Counterexample.Impact effect, String reads) {
         return switch (effect.harm()) {
             case Harm.LeakedTags leak -> describeLeak(leak);
             // For example: "the page of " + "process A" + " at v0 is wrongly marked clean".
             case Harm.Event event ->
                 event.opening() + (event.process() == null ? "" : "process " + event.process()) + event.closing();
             case Harm.WrongRead read -> {
-                // The page's contents are recorded only at the failure. Further steps might change them.
-                boolean needsFurtherSteps = !effect.steps().isEmpty();
-                WrongValue value = needsFurtherSteps ? null : wrongValueInPage(read);
-                yield value != null ? value.sentence() : "process " + read.words();
+                WrongValue value = wrongValueInRecording(read);
+                // A file has the page's contents only at the failure. Further steps might change them.
+                if (value == null && effect.steps().isEmpty()) {
+                    value = wrongValueInPage(read);
+                }
+                yield value != null ? value.sentence(reads) : "process " + read.words();
             }
         };
     }
@@ -116,7 +140,25 @@ public final class FailureSentence {
         if (leak.isField()) {
             return Harm.LeakedTags.PREFIX + "no page needs " + leak.description() + " any more, but it is not freed";
         }
-        return leak.isBlock() ? "tag storage leaks: " + leak.description() : leak.words();
+        return leak.isBlock() ? "tag storage leaks: " + leak.description() : ImplMessages.ofLeak(leak.words());
+    }
+
+    private @Nullable WrongValue wrongValueInRecording(Harm.WrongRead read) {
+        if (recording == null || !recording.reachesHarmOf(cex)) {
+            return null;
+        }
+        Machine state = recording.snapshotAfter(cex.allSteps().size()).withStores();
+        PageContents page = PageContents.at(state, List.of(read.process(), read.va()));
+        if (page == null) {
+            return null;
+        }
+        if (read.kind() == Kind.TAGS) {
+            return firstWrongTag(
+                    read, page.found().tags().toString(), page.stored().tags().toString());
+        }
+        int found = page.found().data();
+        int stored = page.stored().data();
+        return found == stored ? null : wrongData(read, String.valueOf(found), String.valueOf(stored));
     }
 
     /** Null if the wrong and the right value are not known for certain. */
@@ -180,7 +222,7 @@ public final class FailureSentence {
             case DIVERGENCE, INVARIANT ->
                 first.isResult()
                         ? call + " returns " + first.impl() + ", but must return " + first.spec()
-                        : "after " + call + ", " + first.words();
+                        : "after " + call + ", " + DifferenceWords.of(first);
         };
     }
 

@@ -59,6 +59,7 @@ public final class Itf {
                 new TraceMeta("ITF", FORMAT, source, status, title),
                 List.of("action", "spec", "impl"),
                 recording.snapshots().stream()
+                        .filter(snapshot -> snapshot.step() <= steps.size())
                         .map(snapshot -> state(snapshot, steps))
                         .toList());
     }
@@ -68,7 +69,7 @@ public final class Itf {
         return new Trace(new TraceMeta("ITF", FORMAT, /* source= */ "", "error", reason), List.of(), List.of());
     }
 
-    private static TraceState state(RecordedRun.StepSnapshot snapshot, List<Counterexample.Step> steps) {
+    private static TraceState state(StepSnapshot snapshot, List<Counterexample.Step> steps) {
         String action = "boot";
         StepMeta meta = null;
         // Step 0 stands for boot.

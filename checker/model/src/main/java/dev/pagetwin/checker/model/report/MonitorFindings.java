@@ -24,14 +24,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class MonitorFindings {
     private static final int MAX_NAMED = 6;
 
-    private final RecordedRun.StepSnapshot after;
+    private final StepSnapshot after;
     private final Bounds bounds;
     private final MmId mm;
 
     /** The step's events, without those in the page tables of other processes. */
     private final List<HardwareEvent> events;
 
-    private MonitorFindings(RecordedRun.StepSnapshot after, MmId mm) {
+    private MonitorFindings(StepSnapshot after, MmId mm) {
         this.after = after;
         this.bounds = after.spec().machine().bounds();
         this.mm = mm;
@@ -41,11 +41,11 @@ final class MonitorFindings {
     }
 
     /**
-     * The main finding comes first. There is none if the events keep the rule.
+     * Null if the events keep the rule.
      *
      * @param actor the process that has taken the step
      */
-    static List<FoundAndExpected> of(Monitor monitor, Machine before, RecordedRun.StepSnapshot after, MmId actor) {
+    static @Nullable FoundAndExpected of(Monitor monitor, Machine before, StepSnapshot after, MmId actor) {
         // A monitor names an address, but not its process. So it is run for one process at a time.
         List<MmId> processes = Stream.concat(Stream.of(actor), before.bounds().mmIds().stream())
                 .distinct()
@@ -58,7 +58,7 @@ final class MonitorFindings {
                 return findings.at(monitor.name(), checks.broken().getFirst().parts());
             }
         }
-        return List.of();
+        return null;
     }
 
     private static @Nullable MmId processOf(HardwareEvent event) {
@@ -70,7 +70,7 @@ final class MonitorFindings {
         };
     }
 
-    private List<FoundAndExpected> at(String rule, List<Object> place) {
+    private @Nullable FoundAndExpected at(String rule, List<Object> place) {
         Object first = place.isEmpty() ? mm : place.getFirst();
         if (first instanceof Va va) {
             return rule.startsWith("ContpteBlock") ? inBlock(rule, va) : inPte(rule, va);
@@ -79,45 +79,49 @@ final class MonitorFindings {
             return inFrame(rule, page, place.getLast());
         }
         return rule.equals("NoSleepUnderSpinlock")
-                ? one(TimelineKind.call(mm), "a call that may sleep, in atomic context", "no such call")
-                : List.of();
+                ? new FoundAndExpected(
+                        TimelineKind.call(mm), "a call that may sleep, in atomic context", "no such call")
+                : null;
     }
 
-    private List<FoundAndExpected> inFrame(String rule, Pfn page, Object detail) {
+    private @Nullable FoundAndExpected inFrame(String rule, Pfn page, Object detail) {
         return switch (rule) {
             case "FlagAfterTags" ->
-                one(
+                new FoundAndExpected(
                         TimelineKind.PAGE.of(page),
                         events.contains(new HardwareEvent.TagsWritten(page))
                                 ? "PG_mte_tagged set before the tags are written"
                                 : "PG_mte_tagged set, and no tags written",
                         "the tags first, and then the flag");
             case "TagsAreWrittenInStorage" ->
-                one(
+                new FoundAndExpected(
                         TimelineKind.PAGE.of(page),
                         "a write of tags while no tag storage is reserved",
                         "a reservation before the write");
             case "CachesAreCleanAtChangeOfUse" ->
-                one(
+                new FoundAndExpected(
                         TimelineKind.tagBlock(page),
                         "dirty cache lines with " + detail + " when the block changes its use",
                         "clean caches");
-            default -> List.of();
+            default -> null;
         };
     }
 
-    private List<FoundAndExpected> inPte(String rule, Va va) {
+    private @Nullable FoundAndExpected inPte(String rule, Va va) {
         TimelineKind.Key pte = TimelineKind.address(mm, va);
         return switch (rule) {
             case "BreakBeforeMake" ->
-                one(pte, history(va), "a clear and a flush of " + extent(va) + " in every TLB, before the new PTE");
-            case "NoStaleTranslation" -> one(pte, history(va), "a flush of the old PTE in every TLB");
-            case "AgedPteIsFlushed" -> one(pte, history(va), "a flush after the PTE is made old");
+                new FoundAndExpected(
+                        pte, history(va), "a clear and a flush of " + extent(va) + " in every TLB, before the new PTE");
+            case "NoStaleTranslation" -> new FoundAndExpected(pte, history(va), "a flush of the old PTE in every TLB");
+            case "AgedPteIsFlushed" -> new FoundAndExpected(pte, history(va), "a flush after the PTE is made old");
             case "DirtyForHardware" ->
-                one(pte, "writable and dirty, but read-only for hardware", "writable for hardware too");
-            case "NoLostDirtyBit" -> one(pte, "no dirty bit after another CPU's store", "a dirty PTE or folio");
-            case "LocklessReadIsConsistent" -> List.of(locklessRead(va));
-            default -> List.of();
+                new FoundAndExpected(
+                        pte, "writable and dirty, but read-only for hardware", "writable for hardware too");
+            case "NoLostDirtyBit" ->
+                new FoundAndExpected(pte, "no dirty bit after another CPU's store", "a dirty PTE or folio");
+            case "LocklessReadIsConsistent" -> locklessRead(va);
+            default -> null;
         };
     }
 
@@ -173,41 +177,35 @@ final class MonitorFindings {
         return ContpteTimelines.range(mm, extent.getFirst(), extent.getLast());
     }
 
-    private List<FoundAndExpected> inBlock(String rule, Va first) {
+    private @Nullable FoundAndExpected inBlock(String rule, Va first) {
         TimelineKind.Key key = ContpteTimelines.block(bounds, mm, first);
         for (HardwareEvent event : events) {
             if (event instanceof BlockAfterStep block && block.first().equals(first)) {
                 return switch (rule) {
-                    case "ContpteBlockIsWhole" -> inBrokenBlock(key, block);
+                    case "ContpteBlockIsWhole" ->
+                        new FoundAndExpected(
+                                key,
+                                ContpteTimelines.describeContBits(
+                                        after, mm, ContpteTimelines.addressesOfBlock(bounds, first)),
+                                "PTE_CONT in " + bounds.contPtes() + " valid PTEs, or in none");
                     case "ContpteBlockIsAligned" ->
-                        one(
+                        new FoundAndExpected(
                                 key,
                                 eachPte(block, pte -> "-> " + pte.page()),
                                 "consecutive frames that begin at a multiple of " + bounds.contPtes());
                     case "ContpteBlockIsUniform" ->
-                        one(key, eachPte(block, MonitorFindings::permissions), "the same in all PTEs with PTE_CONT");
+                        new FoundAndExpected(
+                                key,
+                                eachPte(block, MonitorFindings::permissions),
+                                "the same in all PTEs with PTE_CONT");
                     case "ContpteBlockIsOneFolio" ->
-                        one(key, "PTE_CONT over " + block.folios().size() + " folios", "one folio");
-                    default -> List.of();
+                        new FoundAndExpected(
+                                key, "PTE_CONT over " + block.folios().size() + " folios", "one folio");
+                    default -> null;
                 };
             }
         }
-        return List.of();
-    }
-
-    /** A finding for the block, and one for each PTE that has the bit. */
-    private List<FoundAndExpected> inBrokenBlock(TimelineKind.Key key, BlockAfterStep block) {
-        List<Va> addresses = ContpteTimelines.addressesOfBlock(bounds, block.first());
-        List<FoundAndExpected> findings = new ArrayList<>();
-        String found = ContpteTimelines.describeContBits(after, mm, addresses);
-        findings.add(new FoundAndExpected(key, found, "PTE_CONT in " + bounds.contPtes() + " valid PTEs, or in none"));
-        for (Va va : addresses) {
-            if (after.implOnly().hasPteCont(mm, va)) {
-                String expected = "no PTE_CONT in a block that is not whole";
-                findings.add(new FoundAndExpected(TimelineKind.address(mm, va), ObjectDescriptions.PTE_CONT, expected));
-            }
-        }
-        return findings;
+        return null;
     }
 
     /** Lists the valid PTEs of a block, and leaves out each that is described like the one before it. */
@@ -222,10 +220,6 @@ final class MonitorFindings {
             }
         }
         return Phrases.first(MAX_NAMED, parts);
-    }
-
-    private static List<FoundAndExpected> one(TimelineKind.Key object, String found, String expected) {
-        return List.of(new FoundAndExpected(object, found, expected));
     }
 
     private static boolean isContiguous(@Nullable Translation pte) {
@@ -250,16 +244,5 @@ final class MonitorFindings {
      *
      * @param object the object of which this is said
      */
-    record FoundAndExpected(TimelineKind.Key object, String found, String expected) {
-        /** Marks the attribute that says the same as wrong, or else adds one. */
-        void addTo(List<ObjectTimeline.Attribute> attributes) {
-            ObjectTimeline.Attribute wrong = new ObjectTimeline.Attribute(expected, found);
-            int index = attributes.indexOf(new ObjectTimeline.Attribute(found, /* impl= */ null));
-            if (index >= 0) {
-                attributes.set(index, wrong);
-            } else if (attributes.stream().noneMatch(attribute -> found.equals(attribute.impl()))) {
-                attributes.add(wrong);
-            }
-        }
-    }
+    record FoundAndExpected(TimelineKind.Key object, String found, String expected) {}
 }

@@ -1,12 +1,11 @@
 package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.report.RecordedRun.ImplOnlyState;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Accounting;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.state.AccessFlag;
@@ -15,7 +14,6 @@ import dev.pagetwin.spec.state.Destination;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Id;
-import dev.pagetwin.spec.state.IdMap;
 import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
@@ -24,47 +22,70 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Describes each object of one state in words, as a list of attributes: {@code ["VMA rw mte", "PTE -> p0 rw", ...]}. An
  * object always has the same attributes in the same order, so two states can be compared attribute by attribute.
- *
- * <p>Where the two sides agree only because a difference is tolerated, both get the implementation's real value.
  */
 final class ObjectDescriptions {
-    static final String PTE_CONT = "PTE_CONT";
-
     private final Map<TimelineKind.Key, List<String>> attributesByObject = new LinkedHashMap<>();
-    private final ImplOnlyState real;
-    private final Machine spec;
-    private final Machine impl;
 
-    private ObjectDescriptions(RecordedRun.StepSnapshot snapshot) {
-        this.real = snapshot.implOnly();
-        this.spec = snapshot.spec().machine();
-        this.impl = snapshot.implOrSpec().machine();
+    private final StepSnapshot snapshot;
+
+    private ObjectDescriptions(StepSnapshot snapshot) {
+        this.snapshot = snapshot;
     }
 
-    /** The objects of one side. All states of the same machine size have the same keys, in the same order. */
-    static Map<TimelineKind.Key, List<String>> describeObjects(
-            RecordedRun.StepSnapshot snapshot, RecordedRun.Side side) {
+    /** One side, as it is compared. All states of the same machine size have the same keys, in the same order. */
+    static Map<TimelineKind.Key, List<String>> describeCompared(StepSnapshot snapshot, StepSnapshot.Side side) {
+        Machine m = side.machine();
+        Map<SlotId, String> savedTags = new HashMap<>();
+        m.tagStore().saved().forEach((slot, tags) -> savedTags.put(slot, RunLengths.ofTags(tags.toString())));
+        StepSnapshot.Actual actual = snapshot.actual();
+        if (actual != null && !side.accounting().leakedTags().isEmpty()) {
+            // The comparison of slots leaves the tags of a free one to the check for leaks.
+            actual.savedTags().forEach((slot, tags) -> {
+                if (m.slot(slot).state() == SlotState.FREE) {
+                    savedTags.put(slot, tags);
+                }
+            });
+        }
+        return describe(snapshot, side, savedTags, /* slotData= */ Map.of());
+    }
+
+    /** The design's own values, also where the comparison tolerates or ignores them. */
+    static Map<TimelineKind.Key, List<String>> describeActual(StepSnapshot snapshot) {
+        StepSnapshot.Actual actual = snapshot.actual();
+        StepSnapshot.Side compared = snapshot.impl();
+        if (actual == null || compared == null) {
+            return describeCompared(snapshot, snapshot.implOrSpec());
+        }
+        StepSnapshot.Side side = new StepSnapshot.Side(actual.machine(), compared.accounting());
+        return describe(snapshot, side, actual.savedTags(), actual.slotData());
+    }
+
+    private static Map<TimelineKind.Key, List<String>> describe(
+            StepSnapshot snapshot,
+            StepSnapshot.Side side,
+            Map<SlotId, String> savedTags,
+            Map<SlotId, Integer> slotData) {
         ObjectDescriptions descriptions = new ObjectDescriptions(snapshot);
         Machine m = side.machine();
         m.bounds().mmIds().forEach(mm -> descriptions.addProcess(m, mm));
         m.pages().forEach((pfn, page) -> descriptions.addPage(m, pfn, page));
-        descriptions.addSlots(m);
-        m.bounds().slotIds().forEach(slot -> descriptions.addSavedTags(m, slot));
+        descriptions.addSlots(m, slotData);
+        m.bounds().slotIds().forEach(slot -> descriptions.addSavedTags(m.bounds(), slot, savedTags.get(slot)));
         descriptions.addSharedFile(m);
         descriptions.addSwapDevices(m);
         descriptions.addTagStorage(m, side.accounting());
+        descriptions.addCounters(side.accounting());
         return descriptions.attributesByObject;
     }
 
@@ -84,16 +105,10 @@ final class ObjectDescriptions {
         return expected;
     }
 
-    /** The counts follow from the rest of the state, so reports show them only if the two sides disagree. */
-    static Map<TimelineKind.Key, List<String>> describeCounters(
-            RecordedRun.StepSnapshot snapshot, RecordedRun.Side side) {
-        ObjectDescriptions descriptions = new ObjectDescriptions(snapshot);
-        Accounting accounting = side.accounting();
-        accounting.references().forEach((pfn, count) -> descriptions.addCounter(pfn, "refcount", count));
-        accounting.mappings().forEach((pfn, count) -> descriptions.addCounter(pfn, "mapcount", count));
-        IdMap<SlotId, Integer> swapCounts = accounting.users();
-        swapCounts.forEach((slot, count) -> descriptions.addCounter(slot, "swap count", count));
-        return descriptions.attributesByObject;
+    private void addCounters(Accounting accounting) {
+        accounting.references().forEach((pfn, count) -> addCounter(pfn, "refcount", count));
+        accounting.mappings().forEach((pfn, count) -> addCounter(pfn, "mapcount", count));
+        accounting.users().forEach((slot, count) -> addCounter(slot, "swap count", count));
     }
 
     private void put(TimelineKind.Key object, String... attributes) {
@@ -112,7 +127,7 @@ final class ObjectDescriptions {
         put(TimelineKind.call(id), mm == null ? "none" : ValueText.text(mm.call()));
         for (Va va : m.bounds().vaIds()) {
             TimelineKind.Key address = TimelineKind.address(id, va);
-            String cont = real.hasPteCont(id, va) ? PTE_CONT : "no " + PTE_CONT;
+            String cont = snapshot.hasPteCont(id, va) ? "PTE_CONT" : "no PTE_CONT";
             if (mm == null) {
                 // A process that does not exist has no VMA, no PTE and no pin.
                 put(address, vmaText(null), pteText(null), cont, pinText(null));
@@ -135,13 +150,12 @@ final class ObjectDescriptions {
         Folio folio = m.folios().get(head);
         int index = pfn.index() - head.index();
         SlotId firstSlot = folio == null ? null : folio.slot();
-        boolean sidesAgree = spec.page(pfn).equals(impl.page(pfn));
         put(
                 TimelineKind.PAGE.of(pfn),
                 allocationText(m, pfn),
                 page.exclusive() ? "exclusive" : "not exclusive",
                 folio == null ? "no data" : dataText(page.data()),
-                tagsText(sidesAgree ? real.pages().at(pfn) : page),
+                tagsText(page),
                 page.reserved() ? "tag storage reserved" : "no tag storage reserved",
                 firstSlot == null ? "not in swap cache" : "in swap cache at " + SlotId.of(firstSlot.index() + index),
                 lockText(folio == null ? FolioLock.NONE : folio.lock()),
@@ -152,40 +166,27 @@ final class ObjectDescriptions {
                 folio != null && folio.ksm() ? "merged" : "not merged");
     }
 
-    private void addSlots(Machine m) {
+    private void addSlots(Machine m, Map<SlotId, Integer> slotData) {
         List<Folio> cached = m.folios().keys().stream()
                 .map(head -> m.folios().at(head))
                 .filter(Folio::cached)
                 .toList();
         m.slots().forEach((id, slot) -> {
             boolean isOutdated = cached.stream().anyMatch(folio -> folio.caches(id) && folio.dirty());
-            boolean sidesAgree = spec.slot(id).data() == impl.slot(id).data();
-            String data;
-            if (slot.state() != SlotState.IN_USE || (isOutdated && sidesAgree)) {
-                data = "no current data";
-            } else {
-                data = dataText(sidesAgree ? real.slotData().getOrDefault(id, slot.data()) : slot.data());
-            }
-            put(TimelineKind.SLOT.of(id), ValueText.text(slot.state()), data);
+            String data = slot.state() != SlotState.IN_USE || isOutdated
+                    ? "no current data"
+                    : dataText(slotData.getOrDefault(id, slot.data()));
+            put(TimelineKind.SLOT.of(id), ValueText.text(slot.state()).replace('-', ' '), data);
         });
     }
 
-    private void addSavedTags(Machine m, SlotId slot) {
-        boolean sidesAgree = Objects.equals(
-                spec.tagStore().saved().get(slot), impl.tagStore().saved().get(slot));
-        Tags compared = m.tagStore().saved().get(slot);
-        String tags = compared == null ? null : RunLengths.ofTags(compared.toString());
-        put(
-                TimelineKind.savedTags(slot),
-                savedTagsText(m, sidesAgree ? real.savedTags().get(slot) : tags));
-    }
-
-    static String savedTagsText(Machine m, @Nullable String tags) {
-        if (tags != null) {
-            return "present, tags " + tags;
+    private void addSavedTags(Bounds bounds, SlotId slot, @Nullable String tags) {
+        TimelineKind.Key object = TimelineKind.savedTags(bounds, slot);
+        if (object.kind() == TimelineKind.SWAP_IN) {
+            put(object, tags == null ? "no tags to restore" : "restores tags " + tags);
+        } else {
+            put(object, tags == null ? "none" : "present, tags " + tags);
         }
-        // Tags that are kept by address may outlive their swap entry, and no query reaches them then.
-        return m.bounds().profile().save() == Profile.SaveAt.UNMAP ? "none that a swap-in finds" : "none";
     }
 
     private void addSharedFile(Machine m) {
@@ -209,7 +210,9 @@ final class ObjectDescriptions {
             Integer users = accounting.storageUsers().get(frame);
             put(TimelineKind.tagBlock(frame), users == null ? "no block begins here" : usersText(users));
         }
-        put(TimelineKind.LEAKED_TAGS.key("leaked tag storage"), ValueText.text(accounting.leakedTags()));
+        put(
+                TimelineKind.LEAKED_TAGS.key("leaked tag storage"),
+                ImplMessages.ofLeak(ValueText.text(accounting.leakedTags())));
     }
 
     private static String usersText(int users) {
@@ -317,11 +320,11 @@ final class ObjectDescriptions {
                 + (stored.discardable() ? ", or zeros after MADV_FREE" : "");
     }
 
-    static String dataText(int data) {
+    private static String dataText(int data) {
         return "data " + Integer.toHexString(data);
     }
 
-    static String tagsText(Page page) {
+    private static String tagsText(Page page) {
         return switch (page.tagState()) {
             case UNTAGGED -> "untagged";
             case LOCKED -> "tags being written";

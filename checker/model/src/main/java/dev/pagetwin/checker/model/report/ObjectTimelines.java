@@ -4,13 +4,11 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.report.ObjectTimeline.Attribute;
 import dev.pagetwin.checker.model.report.ObjectTimeline.Change;
-import dev.pagetwin.checker.model.report.RecordedRun.Side;
-import dev.pagetwin.checker.model.report.RecordedRun.StepSnapshot;
 import dev.pagetwin.checker.model.report.TimelineKind.Key;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,64 +21,112 @@ public final class ObjectTimelines {
 
     private ObjectTimelines() {}
 
-    public static List<ObjectTimeline> ofChangedObjects(RecordedRun recording) {
+    /** The objects that have changed, and those that the failure marks. */
+    public static List<ObjectTimeline> of(RecordedRun recording, FailureMarks marks) {
+        Set<String> holdings = new LinkedHashSet<>();
+        recording
+                .snapshots()
+                .forEach(snapshot -> holdings.addAll(holdingsIn(snapshot).keySet()));
         List<ObjectTimeline> timelines = new ArrayList<>();
-        timelines.addAll(findChanges(recording, ObjectTimelines::commonObjects).timelines());
-        timelines.addAll(findChanges(recording, ObjectTimelines::contpteBlocks).timelines());
+        for (ObjectTimeline timeline : follow(recording, snapshot -> stateAfter(snapshot, holdings))) {
+            // A count follows from the rest of the state, so it is of interest only if it goes wrong.
+            boolean isOfInterest = timeline.kind() == TimelineKind.COUNTER
+                    ? timeline.sidesEverDiffer()
+                    : !timeline.changes().isEmpty();
+            if (isOfInterest || marks.isMarked(timeline)) {
+                timelines.add(timeline);
+            }
+        }
         timelines.addAll(ContpteTimelines.flushTimeline(recording));
-        // A count follows from the rest of the state, so it is of interest only if it goes wrong.
-        timelines.addAll(findChanges(recording, ObjectTimelines::counters).timelinesWhereSidesDiffer());
-        return List.copyOf(timelines);
+        return timelines;
     }
 
     /** The timelines of the ghost state. */
     public static List<ObjectTimeline> ofExpectedContent(RecordedRun recording) {
-        return findChanges(recording, ObjectTimelines::expectedContent).timelines();
+        return follow(recording, snapshot -> uncompared(ObjectDescriptions.describeExpected(snapshot.withStores())))
+                .stream()
+                .filter(timeline -> !timeline.changes().isEmpty())
+                .toList();
     }
 
-    /** The attributes of every object after a step, whether or not it has changed. */
-    static Map<Key, List<Attribute>> stateAfter(StepSnapshot snapshot) {
-        Map<Key, List<Attribute>> state = new LinkedHashMap<>(commonObjects(snapshot).byObject);
-        state.putAll(contpteBlocks(snapshot).byObject);
-        state.putAll(counters(snapshot).byObject);
+    private static Map<String, String> holdingsIn(StepSnapshot snapshot) {
+        StepSnapshot.Actual actual = snapshot.actual();
+        return actual == null ? Map.of() : actual.holdings();
+    }
+
+    private static Map<Key, List<Attribute>> stateAfter(StepSnapshot snapshot, Set<String> holdings) {
+        Map<Key, List<Attribute>> state = new LinkedHashMap<>();
+        ObjectDescriptions.describeActual(snapshot)
+                .forEach((object, texts) ->
+                        state.put(object, texts.stream().map(Attribute::of).collect(Collectors.toList())));
+        addDifferences(snapshot, state);
+
+        Map<Key, String> ofDesign = new LinkedHashMap<>(ContpteTimelines.describeBlocks(snapshot));
+        String absent = snapshot.actual() == null ? "cannot be read" : "none";
+        for (String name : holdings) {
+            ofDesign.put(TimelineKind.holding(name), holdingsIn(snapshot).getOrDefault(name, absent));
+        }
+        state.putAll(uncompared(ofDesign));
         return state;
     }
 
-    private static ChangeLog findChanges(RecordedRun recording, Function<StepSnapshot, Descriptions> describer) {
-        List<StepSnapshot> snapshots = recording.snapshots();
-        ChangeLog log = new ChangeLog(describer.apply(snapshots.get(0)));
-        for (StepSnapshot snapshot : snapshots.subList(1, snapshots.size())) {
-            log.addStep(snapshot.step(), describer.apply(snapshot));
+    /** Puts the specification's value beside each that the comparison does not accept. */
+    private static void addDifferences(StepSnapshot snapshot, Map<Key, List<Attribute>> state) {
+        if (snapshot.implOrSpec() == snapshot.spec()) {
+            return;
         }
-        return log;
+        Map<Key, List<String>> spec = ObjectDescriptions.describeCompared(snapshot, snapshot.spec());
+        Map<Key, List<String>> impl = ObjectDescriptions.describeCompared(snapshot, snapshot.implOrSpec());
+        state.forEach((object, attributes) -> {
+            List<String> specified = spec.getOrDefault(object, List.of());
+            List<String> compared = impl.getOrDefault(object, specified);
+            for (int i = 0; i < specified.size(); i++) {
+                if (!compared.get(i).equals(specified.get(i))) {
+                    // Each swap entry of a slot may have its own saved tags. If only a later one's are wrong, show
+                    // those.
+                    String actual = attributes.get(i).impl();
+                    String found = actual.equals(specified.get(i)) ? compared.get(i) : actual;
+                    attributes.set(i, new Attribute(found, specified.get(i)));
+                }
+            }
+        });
     }
 
-    private static Descriptions commonObjects(StepSnapshot snapshot) {
-        return Descriptions.ofBothSides(snapshot, side -> ObjectDescriptions.describeObjects(snapshot, side));
+    private static Map<Key, List<Attribute>> uncompared(Map<Key, String> texts) {
+        Map<Key, List<Attribute>> state = new LinkedHashMap<>();
+        texts.forEach((object, text) -> state.put(object, List.of(Attribute.of(text))));
+        return state;
     }
 
-    private static Descriptions counters(StepSnapshot snapshot) {
-        return Descriptions.ofBothSides(snapshot, side -> ObjectDescriptions.describeCounters(snapshot, side));
-    }
-
-    private static Descriptions expectedContent(StepSnapshot snapshot) {
-        Descriptions expected = new Descriptions();
-        ObjectDescriptions.describeExpected(snapshot.spec().machine()).forEach(expected::addUncompared);
-        return expected;
-    }
-
-    private static Descriptions contpteBlocks(StepSnapshot snapshot) {
-        Descriptions blocks = new Descriptions();
-        ContpteTimelines.describeBlocks(snapshot).forEach(blocks::addUncompared);
-        return blocks;
+    /** A timeline for each object, also for one that never changes. */
+    private static List<ObjectTimeline> follow(
+            RecordedRun recording, Function<StepSnapshot, Map<Key, List<Attribute>>> describer) {
+        Map<Key, ObjectTimeline> timelines = new LinkedHashMap<>();
+        for (StepSnapshot snapshot : recording.snapshots()) {
+            describer.apply(snapshot).forEach((object, after) -> {
+                ObjectTimeline timeline = timelines.computeIfAbsent(
+                        object,
+                        _ -> new ObjectTimeline(
+                                object.kind(), object.name(), object.symbols(), after, new ArrayList<>()));
+                List<Change> changes = timeline.changes();
+                List<Attribute> before = changes.isEmpty()
+                        ? timeline.initial()
+                        : changes.getLast().after();
+                if (!before.equals(after)) {
+                    changes.add(new Change(snapshot.step(), before, after));
+                }
+            });
+        }
+        return List.copyOf(timelines.values());
     }
 
     /** Keeps the {@code limit} most relevant timelines, in their original order. */
-    public static List<ObjectTimeline> mostRelevant(List<ObjectTimeline> timelines, ReportFocus focus, int limit) {
+    public static List<ObjectTimeline> mostRelevant(
+            List<ObjectTimeline> timelines, ReportFocus focus, FailureMarks marks, int limit) {
         Comparator<Boolean> trueFirst = Comparator.reverseOrder();
         Comparator<Integer> latestFirst = Comparator.reverseOrder();
-        Comparator<ObjectTimeline> mostRelevantFirst = Comparator.comparing(
-                        (ObjectTimeline timeline) -> focus.isAbout(timeline.symbols()), trueFirst)
+        Comparator<ObjectTimeline> mostRelevantFirst = Comparator.comparing(marks::isMarked, trueFirst)
+                .thenComparing(timeline -> focus.isAbout(timeline.symbols()), trueFirst)
                 .thenComparing(ObjectTimeline::sidesEverDiffer, trueFirst)
                 .thenComparing(timeline -> timeline.kind().isSummary(), trueFirst)
                 .thenComparing(ObjectTimeline::lastChangedAt, latestFirst);
@@ -89,19 +135,28 @@ public final class ObjectTimelines {
         return timelines.stream().filter(kept::contains).toList();
     }
 
-    static List<String> lines(RecordedRun recording) {
-        List<ObjectTimeline> changed = ofChangedObjects(recording);
+    static List<String> lines(RecordedRun recording, FailureMarks marks) {
+        List<ObjectTimeline> changed = of(recording, marks).stream()
+                .filter(timeline -> !timeline.changes().isEmpty())
+                .toList();
         // Of a long run, the report shows only the steps that have to do with the failure.
-        List<Integer> shownSteps = recording.focus().steps();
+        List<Integer> shownSteps =
+                recording.stepsToPrint().stream().map(RecordedStep::number).toList();
         List<ObjectTimeline> inShownSteps = new ArrayList<>();
         for (ObjectTimeline timeline : changed) {
             timeline.restrictedToSteps(shownSteps).ifPresent(inShownSteps::add);
         }
-        List<ObjectTimeline> shown = mostRelevant(inShownSteps, recording.focus(), MAX_TIMELINES_IN_TEXT);
+        List<ObjectTimeline> shown = mostRelevant(inShownSteps, recording.focus(), marks, MAX_TIMELINES_IN_TEXT);
         List<String> lines = format(shown);
         String leftOut = describeOmissions(recording, changed.size() - shown.size());
         if (!leftOut.isEmpty()) {
             lines.addAll(Wrap.words("  ", leftOut));
+        }
+        for (StepSnapshot snapshot : recording.snapshots()) {
+            if (snapshot.impl() == null) {
+                String unreadable = "The design's state cannot be read after step " + snapshot.step();
+                lines.addAll(Wrap.words("  ", unreadable + ". Its changes are the specification's."));
+            }
         }
         return lines;
     }
@@ -132,85 +187,5 @@ public final class ObjectTimelines {
             parts.add(Phrases.count(hiddenTimelines, "more object") + " that changed");
         }
         return parts.isEmpty() ? "" : "Left out: " + String.join(", and ", parts) + ".";
-    }
-
-    private static final class Descriptions {
-        final Map<Key, List<Attribute>> byObject = new LinkedHashMap<>();
-
-        static Descriptions ofBothSides(StepSnapshot snapshot, Function<Side, Map<Key, List<String>>> describer) {
-            Map<Key, List<String>> spec = describer.apply(snapshot.spec());
-            // Null means that the implementation's state could not be read.
-            Side implSide = snapshot.impl();
-            boolean mayDiffer = implSide != snapshot.spec();
-            Map<Key, List<String>> impl = (implSide != null && mayDiffer) ? describer.apply(implSide) : spec;
-            Descriptions descriptions = new Descriptions();
-            spec.forEach((object, texts) -> descriptions.addCompared(object, texts, impl.getOrDefault(object, texts)));
-            return descriptions;
-        }
-
-        private void addCompared(Key object, List<String> specTexts, List<String> implTexts) {
-            List<Attribute> attributes = new ArrayList<>();
-            for (int i = 0; i < specTexts.size(); i++) {
-                String implIfDifferent = implTexts.get(i).equals(specTexts.get(i)) ? null : implTexts.get(i);
-                attributes.add(new Attribute(specTexts.get(i), implIfDifferent));
-            }
-            byObject.put(object, attributes);
-        }
-
-        /** Adds an object that only one side has, with a single attribute. */
-        void addUncompared(Key object, String text) {
-            byObject.put(object, List.of(new Attribute(text, /* impl= */ null)));
-        }
-    }
-
-    private static final class ChangeLog {
-        private final Map<Key, List<Attribute>> latest = new LinkedHashMap<>();
-        private final Map<Key, List<Change>> changesByObject = new LinkedHashMap<>();
-
-        private final Set<Key> everDiffering = new HashSet<>();
-
-        ChangeLog(Descriptions initial) {
-            latest.putAll(initial.byObject);
-            // This fixes the order of the timelines.
-            for (Key object : initial.byObject.keySet()) {
-                changesByObject.put(object, new ArrayList<>());
-            }
-        }
-
-        void addStep(int step, Descriptions afterStep) {
-            for (Map.Entry<Key, List<Attribute>> entry : afterStep.byObject.entrySet()) {
-                Key object = entry.getKey();
-                List<Attribute> after = entry.getValue();
-                List<Attribute> before = latest.get(object);
-                latest.put(object, after);
-                if (before != null && !before.equals(after)) {
-                    changesByObject
-                            .computeIfAbsent(object, _ -> new ArrayList<>())
-                            .add(new Change(step, before, after));
-                }
-                if (after.stream().anyMatch(attribute -> attribute.impl() != null)) {
-                    everDiffering.add(object);
-                }
-            }
-        }
-
-        List<ObjectTimeline> timelines() {
-            return timelinesOf(changesByObject.keySet());
-        }
-
-        List<ObjectTimeline> timelinesWhereSidesDiffer() {
-            return timelinesOf(everDiffering);
-        }
-
-        private List<ObjectTimeline> timelinesOf(Set<Key> wanted) {
-            List<ObjectTimeline> timelines = new ArrayList<>();
-            changesByObject.forEach((object, changes) -> {
-                if (wanted.contains(object) && !changes.isEmpty()) {
-                    timelines.add(
-                            new ObjectTimeline(object.kind(), object.name(), object.symbols(), List.copyOf(changes)));
-                }
-            });
-            return timelines;
-        }
     }
 }

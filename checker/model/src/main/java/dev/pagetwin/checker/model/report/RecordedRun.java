@@ -3,119 +3,77 @@ package dev.pagetwin.checker.model.report;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.ReplayCost;
 import dev.pagetwin.checker.model.code.CallTracer;
-import dev.pagetwin.checker.model.code.TracedStep;
+import dev.pagetwin.checker.model.report.RecordedStep.Phase;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.twin.state.Abstraction;
-import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.monitor.HardwareEvent;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.state.IdMap;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Page;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The states and calls of a run, for its report. A search records none of this, so a failing run is replayed.
+ * One run of a design to its last step, from which every report is drawn. A search records none of this, so a failing
+ * run is replayed.
  *
- * @param snapshots the states at boot and after each step; for a large run, only after the last steps
- * @param calls by step number from 1, for the steps in the focus or between the snapshots that made any
- * @param progressCheckSteps empty unless a user's design fails the progress check
+ * @param snapshots the states at boot and after each step that has run; for a large run, only after the last steps
  */
 public record RecordedRun(
+        List<RecordedStep> steps,
         List<StepSnapshot> snapshots,
         @Nullable Divergence divergence,
-        ReportFocus focus,
-        Map<Integer, TracedStep> calls,
-        List<ProgressCheckStep> progressCheckSteps) {
-    public record ProgressCheckStep(Op op, TracedStep calls) {}
+        ReportFocus focus) {
 
-    /**
-     * The states after one step, where 0 is boot. If reading has thrown, {@code impl} is null and {@code implOnly} is
-     * empty.
-     */
-    public record StepSnapshot(
-            int step, Side spec, @Nullable Side impl, ImplOnlyState implOnly, List<HardwareEvent> events) {
-        Side implOrSpec() {
-            return impl == null ? spec : impl;
-        }
-    }
-
-    public record Side(Machine machine, Accounting accounting) {}
-
+    /** Goes on past the failure, with the steps that show the harm. */
     public static RecordedRun of(Counterexample cex, Design design) {
         List<Op> ops = cex.ops();
         ReportFocus focus = ReportFocus.ofFailure(cex.bounds(), design, ops, cex.divergence());
-        // The states of a large machine are big, so a report may have room only for those of the last steps.
-        int firstRecordedStep = ops.size() - ReplayCost.countStatesThatFitInReport(cex);
-        return replay(new TracedTwin(cex.bounds(), design, cex.compare()), ops, focus, firstRecordedStep);
+        TracedTwin twin = new TracedTwin(cex.bounds(), design, cex.compare());
+        return replay(twin, cex.allOps(), ops.size(), focus, ReplayCost.countStatesThatFitInReport(cex.bounds()));
     }
 
     public static RecordedRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        return replay(
-                new TracedTwin(bounds, design, compare),
-                ops,
-                ReportFocus.ofAllSteps(ops.size()),
-                /* firstRecordedStep= */ 0);
+        TracedTwin twin = new TracedTwin(bounds, design, compare);
+        return replay(twin, ops, ops.size(), ReportFocus.ofAllSteps(ops.size()), /* maxStates= */ Integer.MAX_VALUE);
     }
 
-    /** The first step whose state is recorded; 0 is boot. */
-    public int firstRecordedStep() {
-        return snapshots.get(0).step();
-    }
-
-    public int lastStep() {
-        return firstRecordedStep() + snapshots.size() - 1;
-    }
-
-    public StepSnapshot snapshotAfter(int step) {
-        return snapshots.get(step - firstRecordedStep());
-    }
-
-    public RecordedRun withDivergence(Divergence other) {
-        return new RecordedRun(snapshots, other, focus, calls, progressCheckSteps);
-    }
-
-    private static RecordedRun replay(TracedTwin tracedTwin, List<Op> ops, ReportFocus focus, int firstRecordedStep) {
+    /** Keeps up to {@code maxStates} states before the end of the steps to check, and as many after it. */
+    private static RecordedRun replay(
+            TracedTwin twin, List<Op> ops, int stepsToCheck, ReportFocus focus, int maxStates) {
+        int firstRecordedStep = Math.max(0, stepsToCheck - maxStates);
+        List<RecordedStep> steps = new ArrayList<>();
         List<StepSnapshot> snapshots = new ArrayList<>();
-        Map<Integer, TracedStep> calls = new HashMap<>();
-        int step = 0;
         if (firstRecordedStep == 0) {
-            snapshots.add(captureSnapshot(tracedTwin, step));
+            snapshots.add(twin.snapshot());
         }
-        for (Op op : ops) {
-            if (tracedTwin.divergence() != null) {
-                break;
-            }
-            step++;
-            boolean isShown = step > firstRecordedStep || focus.steps().contains(step);
-            CallTracer.Level detail = detailToRecord(isShown, /* isLastStep= */ step == ops.size());
-            TracedStep stepCalls = tracedTwin.stepAndCheck(op, /* stepsInRun= */ ops.size(), detail);
-            if (!stepCalls.equals(TracedStep.EMPTY)) {
-                calls.put(step, stepCalls);
-            }
-            if (step >= firstRecordedStep) {
-                snapshots.add(captureSnapshot(tracedTwin, step));
+        for (int number = 1; number <= stepsToCheck && twin.divergence() == null; number++) {
+            boolean isShown = number > firstRecordedStep || focus.steps().contains(number);
+            CallTracer.Level detail = detailToRecord(isShown, /* isLastStep= */ number == stepsToCheck);
+            steps.add(twin.stepAndCheck(ops.get(number - 1), stepsToCheck, detail));
+            if (number >= firstRecordedStep || twin.divergence() != null) {
+                snapshots.add(twin.snapshot());
             }
         }
-        if (snapshots.isEmpty()) {
-            // The replay has failed before the first step to record. Keep the state in which it has failed.
-            snapshots.add(captureSnapshot(tracedTwin, step));
+
+        int checked = steps.size();
+        boolean endsAtFailure = checked == ops.size();
+        List<Op> further = endsAtFailure ? twin.stepsOfFailedProgressCheck() : ops.subList(checked, ops.size());
+        Phase phase = endsAtFailure ? Phase.PROGRESS_CHECK : Phase.TOWARDS_HARM;
+        boolean goesOn = twin.divergence() != null;
+        for (Op op : further) {
+            RecordedStep step = goesOn && steps.size() - checked < maxStates ? twin.stepAfterFailure(op, phase) : null;
+            goesOn = step != null;
+            if (step == null) {
+                steps.add(RecordedStep.notRun(steps.size() + 1, op));
+            } else {
+                steps.add(step);
+                snapshots.add(twin.snapshot());
+            }
         }
-        return new RecordedRun(
-                List.copyOf(snapshots), tracedTwin.divergence(), focus, calls, tracedTwin.repeatProgressCheck());
+        return new RecordedRun(List.copyOf(steps), List.copyOf(snapshots), twin.divergence(), focus);
     }
 
     private static CallTracer.Level detailToRecord(boolean isShown, boolean isLastStep) {
@@ -125,54 +83,71 @@ public record RecordedRun(
         return isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
     }
 
-    /** A failed implementation may throw when it is read. That part then stays empty. */
-    private static StepSnapshot captureSnapshot(TracedTwin tracedTwin, int step) {
-        Twin twin = tracedTwin.twin();
-        Machine specMachine = twin.machine();
-        Side spec = new Side(specMachine, Accounting.of(specMachine));
-        Side impl = tracedTwin.getOrNullIfThrown(
-                () -> new Side(twin.implMachine(), twin.implementation().readAccounting(specMachine)));
-        if (impl != null && spec.equals(impl)) {
-            // This saves much memory, because successive states of the specification share their unchanged parts.
-            impl = spec;
-        }
-        ImplOnlyState implOnly = ImplOnlyState.read(tracedTwin, impl == null ? specMachine : impl.machine());
-        return new StepSnapshot(
-                step, spec, impl, implOnly, twin.implementation().events());
+    /** Numbers start at 1. */
+    public RecordedStep step(int number) {
+        return steps.get(number - 1);
     }
 
-    /**
-     * What the implementation really holds where the comparison ignores it, or puts the specification's value in its
-     * place. A part is empty if reading it has thrown.
-     *
-     * @param savedTags the tags that the implementation would restore from each slot, as text
-     * @param slotData the data on the swap device, for the slots in use
-     * @param pages the frames, whose tags may have been restored earlier or later than the specification's
-     * @param rawPtes the bits of each non-empty PTE, by process and virtual page, such as "A v0"
-     */
-    public record ImplOnlyState(
-            Map<SlotId, String> savedTags,
-            Map<SlotId, Integer> slotData,
-            IdMap<Pfn, Page> pages,
-            Map<String, Long> rawPtes) {
+    public List<RecordedStep> stepsIn(Phase phase) {
+        return steps.stream().filter(step -> step.phase() == phase).toList();
+    }
 
-        /** Reads the implementation, whose abstract state is {@code m}. */
-        static ImplOnlyState read(TracedTwin twin, Machine m) {
-            Abstraction actual = twin.abstraction();
-            Map<SlotId, String> savedTags = twin.getOrNullIfThrown(() -> actual.savedTagsAsText(m));
-            Map<SlotId, Integer> slotData = twin.getOrNullIfThrown(() -> actual.slotData(m));
-            Machine withActualTags = twin.getOrNullIfThrown(() -> actual.specWithActualTags(m));
-            Map<String, Long> rawPtes =
-                    twin.getOrNullIfThrown(() -> twin.twin().implementation().rawPtesByAddress(m));
-            return new ImplOnlyState(
-                    savedTags == null ? Map.of() : savedTags,
-                    slotData == null ? Map.of() : slotData,
-                    withActualTags == null ? m.pages() : withActualTags.pages(),
-                    rawPtes == null ? Map.of() : rawPtes);
-        }
+    /** The steps that a text has room for: those in the focus, and all after the failure. */
+    List<RecordedStep> stepsToPrint() {
+        int lastInFocus = focus.steps().isEmpty() ? 0 : focus.steps().getLast();
+        return steps.stream()
+                .filter(step -> step.number() > lastInFocus || focus.steps().contains(step.number()))
+                .toList();
+    }
 
-        boolean hasPteCont(MmId mm, Va va) {
-            return PteCodec.isCont(rawPtes.getOrDefault(mm + " " + va, PteCodec.NONE));
+    /** What stands above a step: that a new phase begins, or that a call goes on after another. */
+    public List<String> remarksAbove(RecordedStep step, @Nullable RecordedStep above) {
+        List<String> remarks = new ArrayList<>();
+        if (step.phase() != (above == null ? Phase.CHECKED : above.phase())) {
+            remarks.add(step.phase().heading());
         }
+        if (step.continuesCall() && (above == null || above.firstOfCall() != step.firstOfCall())) {
+            String call = Ops.kindOf(step(step.firstOfCall()).op()).codePath();
+            remarks.add(call + ", from step " + step.firstOfCall() + ", goes on:");
+        }
+        return remarks;
+    }
+
+    /** The first step whose state is recorded; 0 is boot. */
+    public int firstRecordedStep() {
+        return snapshots.getFirst().step();
+    }
+
+    /** The last step that has run. */
+    public int lastStep() {
+        return snapshots.getLast().step();
+    }
+
+    public StepSnapshot snapshotAfter(int step) {
+        return snapshots.get(step - firstRecordedStep());
+    }
+
+    boolean hasStatesAround(int step) {
+        return firstRecordedStep() < step && step <= lastStep();
+    }
+
+    public boolean failsAs(Divergence recorded) {
+        return divergence != null && divergence.step() == recorded.step() && divergence.failure() == recorded.failure();
+    }
+
+    /** Whether this run has failed as the file says, and has then taken all its further steps. */
+    boolean reachesHarmOf(Counterexample cex) {
+        return failsAs(cex.divergence()) && lastStep() >= cex.allSteps().size();
+    }
+
+    /** For a run of the reference in place of a design that is not at hand. The failing step gets the file's result. */
+    public RecordedRun withDivergence(Divergence recorded) {
+        List<RecordedStep> withResult = new ArrayList<>(steps);
+        RecordedStep failing = step(recorded.step());
+        Result found = failing.found();
+        if (found != null) {
+            withResult.set(recorded.step() - 1, failing.withFound(recorded.implResultOrElse(found)));
+        }
+        return new RecordedRun(List.copyOf(withResult), snapshots, recorded, focus);
     }
 }

@@ -5,16 +5,12 @@ import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.code.TracedStep;
-import dev.pagetwin.checker.model.twin.steps.StepGroups;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 /** Formats the steps of a failure, each with its meaning in words. The later steps of a call are indented. */
 public final class StepsText {
@@ -27,46 +23,49 @@ public final class StepsText {
 
     private final Counterexample cex;
     private final RecordedRun recording;
-    private final NumberedSteps steps;
+    private final int numberWidth;
+
     private final List<String> lines = new ArrayList<>();
 
     private StepsText(Counterexample cex, RecordedRun recording) {
         this.cex = cex;
         this.recording = recording;
-        this.steps = new NumberedSteps(cex);
+        this.numberWidth = String.valueOf(recording.steps().size()).length();
     }
 
     public static List<String> lines(Counterexample cex, RecordedRun recording) {
         StepsText text = new StepsText(cex, recording);
-        List<Integer> shown = text.numbersToShow();
+        List<RecordedStep> shown = recording.stepsToPrint();
         text.addSteps(shown);
-        text.addStepsToHangOrLeak();
         text.addLegend(shown);
+        CexFacts.noteOnLaterSteps(recording).ifPresent(note -> text.lines.addAll(Wrap.words("  ", note)));
         text.addNoteOnOmittedSteps();
         return text.lines;
     }
 
-    private List<Integer> numbersToShow() {
-        List<Integer> shown = new ArrayList<>(recording.focus().steps());
-        IntStream.rangeClosed(steps.failingNumber + 1, steps.lastNumber()).forEach(shown::add);
-        return shown;
-    }
-
-    private void addSteps(List<Integer> shown) {
+    private void addSteps(List<RecordedStep> shown) {
         int meaningColumn = meaningColumn(shown);
-        int previous = 0;
-        for (int number : shown) {
-            addRemarksAbove(number, previous);
-            addStep(number, meaningColumn);
-            addHooks(recording.calls().getOrDefault(number, TracedStep.EMPTY), number == steps.failingNumber);
-            previous = number;
+        String indent = " ".repeat(numberWidth + 4);
+        RecordedStep above = null;
+        for (RecordedStep step : shown) {
+            int omitted = step.number() - (above == null ? 0 : above.number()) - 1;
+            if (omitted > 0) {
+                lines.add(indent + "... " + Phrases.count(omitted, "step"));
+            }
+            recording.remarksAbove(step, above).forEach(remark -> lines.add(indent + remark));
+            addStep(step, meaningColumn);
+            TracedStep calls = step.calls();
+            if (calls != null) {
+                lines.addAll(HookText.lines(indent + NESTED, calls, recording.focus(), cex.divergence(), fails(step)));
+            }
+            above = step;
         }
     }
 
-    private int meaningColumn(List<Integer> shown) {
+    private int meaningColumn(List<RecordedStep> shown) {
         int column = MIN_SPACES;
-        for (int number : shown) {
-            int needed = steps.margin(number).length() + steps.text(number).length() + MIN_SPACES;
+        for (RecordedStep step : shown) {
+            int needed = margin(step).length() + text(step).length() + MIN_SPACES;
             if (needed <= MAX_MEANING_COLUMN) {
                 column = Math.max(column, needed);
             }
@@ -74,53 +73,39 @@ public final class StepsText {
         return column;
     }
 
-    /** {@code previous} is the step that was shown last, or 0. */
-    private void addRemarksAbove(int number, int previous) {
-        String indent = steps.blankMargin();
-        if (number > previous + 1) {
-            lines.add(indent + "... " + Phrases.count(number - previous - 1, "step"));
-        }
-        if (number == steps.failingNumber + 1) {
-            lines.add(indent + "The program sees it after these steps:");
-        }
-        int first = steps.firstOfCall(number);
-        boolean followsStepOfSameCall = previous != 0 && steps.firstOfCall(previous) == first;
-        if (steps.continuesCall(number) && !followsStepOfSameCall) {
-            String callName = Ops.kindOf(steps.get(first).op()).codePath();
-            lines.add(indent + callName + ", from step " + first + ", goes on:");
-        }
-    }
-
-    private void addStep(int number, int meaningColumn) {
-        List<String> stepLines = Wrap.words(steps.margin(number), steps.text(number));
+    private void addStep(RecordedStep step, int meaningColumn) {
+        List<String> stepLines = Wrap.words(margin(step), text(step));
         int last = stepLines.size() - 1;
         String lastLine = stepLines.get(last);
         lines.addAll(stepLines.subList(0, last));
         boolean fitsBeside = lastLine.length() + MIN_SPACES <= meaningColumn;
         if (fitsBeside) {
-            lines.addAll(Wrap.words(CexText.pad(lastLine, meaningColumn), steps.meaning(number)));
+            lines.addAll(Wrap.words(CexText.pad(lastLine, meaningColumn), step.meaning()));
         } else {
             lines.add(lastLine);
-            lines.addAll(Wrap.words(CexText.pad("", meaningColumn), steps.meaning(number)));
+            lines.addAll(Wrap.words(CexText.pad("", meaningColumn), step.meaning()));
         }
     }
 
-    private void addHooks(TracedStep traced, boolean isFailingStep) {
-        String indent = steps.blankMargin() + NESTED;
-        lines.addAll(HookText.lines(indent, traced, recording.focus(), cex.divergence(), isFailingStep));
+    private boolean fails(RecordedStep step) {
+        return step.number() == cex.steps().size();
     }
 
-    private void addStepsToHangOrLeak() {
-        for (RecordedRun.ProgressCheckStep step : recording.progressCheckSteps()) {
-            lines.addAll(Wrap.words("  then ", OpText.brief(step.op())));
-            addHooks(step.calls(), /* isFailingStep= */ false);
-        }
+    private String margin(RecordedStep step) {
+        String number = String.valueOf(step.number());
+        String alignment = " ".repeat(numberWidth - number.length());
+        return (fails(step) ? "> " : "  ") + alignment + number + "  " + (step.continuesCall() ? NESTED : "");
     }
 
-    private void addLegend(List<Integer> shown) {
+    private static String text(RecordedStep step) {
+        String result = step.resultText();
+        return OpText.brief(step.op()) + (result.isEmpty() ? "" : " = " + result);
+    }
+
+    private void addLegend(List<RecordedStep> shown) {
         Bounds bounds = cex.bounds();
         Set<Id> used = new HashSet<>();
-        shown.forEach(number -> used.addAll(OpText.ids(steps.get(number).op())));
+        shown.forEach(step -> used.addAll(OpText.ids(step.op())));
         List<String> clauses = new ArrayList<>();
         addLegendClause(clauses, used, bounds.mmIds(), "a process", "processes");
         addLegendClause(clauses, used, bounds.vaIds(), "a virtual page", "virtual pages");
@@ -163,70 +148,5 @@ public final class StepsText {
         }
         String count = shownSteps + " of " + Phrases.count(stepsOfRun, "step");
         lines.addAll(Wrap.words("  ", "Shown are " + count + ": " + selection + ". The file has them all."));
-    }
-
-    private static final class NumberedSteps {
-        private final Counterexample cex;
-
-        private final List<Counterexample.Step> allSteps;
-
-        /** For each step, the index in {@link #allSteps} of the step that began its kernel call. */
-        private final List<Integer> firstIndexOfCall;
-
-        final int failingNumber;
-
-        NumberedSteps(Counterexample cex) {
-            this.cex = cex;
-            allSteps = cex.allSteps();
-            firstIndexOfCall =
-                    StepGroups.groupByCall(cex.bounds(), cex.allOps()).firstSteps();
-            failingNumber = cex.steps().size();
-        }
-
-        Counterexample.Step get(int number) {
-            return allSteps.get(number - 1);
-        }
-
-        int lastNumber() {
-            return allSteps.size();
-        }
-
-        int firstOfCall(int number) {
-            return firstIndexOfCall.get(number - 1) + 1;
-        }
-
-        boolean continuesCall(int number) {
-            return firstOfCall(number) != number;
-        }
-
-        String margin(int number) {
-            String mark = number == failingNumber ? "> " : "  ";
-            String alignment = " ".repeat(digits(lastNumber()) - digits(number));
-            String indentation = continuesCall(number) ? NESTED : "";
-            return mark + alignment + number + "  " + indentation;
-        }
-
-        String blankMargin() {
-            return "  " + " ".repeat(digits(lastNumber())) + "  ";
-        }
-
-        private static int digits(int number) {
-            return String.valueOf(number).length();
-        }
-
-        String text(int number) {
-            Counterexample.Step step = get(number);
-            String expected = step.result().text();
-            String found = number == failingNumber ? cex.divergence().implResult(expected) : expected;
-            if (!found.equals(expected)) {
-                return OpText.brief(step.op()) + " = " + found + ", expected " + expected;
-            }
-            return OpText.brief(step.op()) + (step.result().equals(Result.OK) ? "" : " = " + expected);
-        }
-
-        String meaning(int number) {
-            Counterexample.Step step = get(number);
-            return (step.wasInVain() ? "tried: " : "") + OpText.phrase(step.op());
-        }
     }
 }

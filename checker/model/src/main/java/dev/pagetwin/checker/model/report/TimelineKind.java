@@ -1,5 +1,8 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.checker.model.twin.text.ObjectSymbols;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
@@ -15,13 +18,16 @@ public enum TimelineKind {
     PAGE("page frame"),
     SLOT("swap slot"),
     SAVED_TAGS("in the tag store"),
+    /** In place of {@link #SAVED_TAGS} where tags are saved at unmap, and so need not belong to a slot. */
+    SWAP_IN(""),
+    HOLDING("held by the design"),
     TAG_BLOCK("tag block"),
     CONTPTE("block"),
     TLB("flushes"),
     OFFSET("page of the shared file"),
     DEVICE("swap device"),
     LEAKED_TAGS("leaked tag storage"),
-    COUNTER("counter"),
+    COUNTER(""),
     /** Ghost state: what was stored at an address or a file offset. Only the specification remembers it. */
     EXPECTED("");
 
@@ -50,8 +56,14 @@ public enum TimelineKind {
         return CALL.key(mm + " call");
     }
 
-    static Key savedTags(SlotId slot) {
-        return SAVED_TAGS.key(slot + " tag buffer", slot);
+    static Key savedTags(Bounds bounds, SlotId slot) {
+        return bounds.profile().save() == Profile.SaveAt.UNMAP
+                ? SWAP_IN.key("swap-in of " + slot, slot)
+                : SAVED_TAGS.key(slot + " tag buffer", slot);
+    }
+
+    static Key holding(String name) {
+        return new Key(HOLDING, ImplMessages.ofLeak(name), List.copyOf(ObjectSymbols.in(name)));
     }
 
     static Key tagBlock(Pfn block) {

@@ -6,6 +6,10 @@ import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.guard.CaughtExceptions;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.StepListener;
+import dev.pagetwin.checker.model.harm.RunPastDivergence;
+import dev.pagetwin.checker.model.report.RecordedStep.Phase;
+import dev.pagetwin.checker.model.report.StepSnapshot.Actual;
+import dev.pagetwin.checker.model.report.StepSnapshot.Side;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -16,14 +20,21 @@ import dev.pagetwin.checker.model.twin.RunObserver;
 import dev.pagetwin.checker.model.twin.Stall;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.state.Abstraction;
+import dev.pagetwin.checker.model.twin.steps.StepGroups;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.Outcome;
+import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -39,6 +50,18 @@ final class TracedTwin {
 
     private final Abstraction abstraction;
 
+    private final Machine boot;
+
+    private final StepGroups.Builder groups = new StepGroups.Builder();
+
+    private int stepsTaken;
+
+    /** Null while the twin has it, which is up to the failing step. */
+    private @Nullable Side specAfterFailure;
+
+    /** With the record of what the programs have stored. Null once the design has thrown, or cannot be read. */
+    private @Nullable Machine designState;
+
     TracedTwin(Bounds bounds, Design design, Compare compare) {
         // Only a design that a user wrote has a tracer.
         CallTracer tracer = design.probe().newTracer(bounds);
@@ -46,18 +69,12 @@ final class TracedTwin {
         geometry = kernel.geometry();
         abstraction = new Abstraction(kernel.view(), bounds);
         twin = new Twin(bounds, kernel, compare, RunObserver.NONE);
+        boot = twin.machine();
+        designState = boot;
         checkedRun = new LiveRun(twin);
         log = tracer == null
                 ? HardwareUpdateLog.attachTo(twin.implementation())
                 : HookCallLog.attachTo(twin.implementation(), tracer);
-    }
-
-    Twin twin() {
-        return twin;
-    }
-
-    Abstraction abstraction() {
-        return abstraction;
     }
 
     @Nullable
@@ -66,15 +83,58 @@ final class TracedTwin {
     }
 
     /** A long run compares whole states only at intervals, so this needs {@code stepsInRun}. */
-    TracedStep stepAndCheck(Op op, int stepsInRun, CallTracer.Level level) {
+    RecordedStep stepAndCheck(Op op, int stepsInRun, CallTracer.Level level) {
+        Machine before = twin.machine();
         log.start(level);
         checkedRun.withReplayLength(stepsInRun).take(op);
-        TracedStep recorded = log.stop();
+        TracedStep calls = log.stop();
         if (hasFailedProgressCheck()) {
             // The progress check has queried further states. A reader would take its queries for this step's.
-            return new TracedStep(recorded.hooks(), /* queries= */ List.of());
+            calls = new TracedStep(calls.hooks(), /* queries= */ List.of());
         }
-        return recorded;
+        Result found = twin.implementation().takeLastResult();
+        Outcome specified = new Outcome(twin.result(), twin.machine());
+        designState = divergence() == null ? twin.machine() : readDesignState(op, before, specified, found);
+        boolean isTraced = level != CallTracer.Level.NOTHING;
+        return record(op, Phase.CHECKED, before, specified, found, isTraced ? calls : null);
+    }
+
+    /** Both sides start from the design's state. Null if that is too corrupt to go on. */
+    @Nullable
+    RecordedStep stepAfterFailure(Op op, Phase phase) {
+        Machine before = designState;
+        if (before == null) {
+            return null;
+        }
+        Outcome specified = getOrNullIfThrown(() -> op.apply(before));
+        Accounting counts = specified == null ? null : getOrNullIfThrown(() -> Accounting.of(specified.machine()));
+        if (specified == null || counts == null) {
+            return null;
+        }
+        specAfterFailure = new Side(specified.machine(), counts);
+        TracedStep calls = stepImplementationOnly(op, CallTracer.Level.DETAILS);
+        Result found = twin.implementation().takeLastResult();
+        designState = readDesignState(op, before, specified, found);
+        return record(op, phase, before, specified, found, calls);
+    }
+
+    private @Nullable Machine readDesignState(Op op, Machine before, Outcome specified, @Nullable Result found) {
+        if (found == null) {
+            return null;
+        }
+        Machine stores = RunPastDivergence.stateWithStores(op, before, specified, found);
+        return getOrNullIfThrown(() -> twin.implementation().readState(stores == null ? before : stores));
+    }
+
+    private RecordedStep record(
+            Op op, Phase phase, Machine before, Outcome specified, @Nullable Result found, @Nullable TracedStep calls) {
+        Machine after = designState == null ? specified.machine() : designState;
+        int firstOfCall = groups.add(op, before, after) + 1;
+        int number = ++stepsTaken;
+        // Such a step does not belong to the call that its process is in.
+        boolean isOfAnotherCall = new Result.Rejected(Rejection.NO_SUCH_CALL).equals(found);
+        return new RecordedStep(
+                number, op, phase, found, specified.result(), isOfAnotherCall ? number : firstOfCall, calls);
     }
 
     /** An exception of the design is ignored, because the run is already known to fail. */
@@ -89,24 +149,40 @@ final class TracedTwin {
         return divergence != null && divergence.failure() == FailureClass.PROGRESS;
     }
 
-    /** Empty if the progress check has not failed, or if hooks are not recorded. */
-    List<RecordedRun.ProgressCheckStep> repeatProgressCheck() {
-        boolean recordsHooks = log instanceof HookCallLog;
-        if (!recordsHooks || !hasFailedProgressCheck()) {
-            return List.of();
-        }
-        // A Divergence does not keep the check's steps, so search for them again.
-        Stall stall = twin.implementation().findStall();
-        if (stall == null) {
-            return List.of();
-        }
-        return stall.steps().stream()
-                .map(op -> new RecordedRun.ProgressCheckStep(op, stepImplementationOnly(op, CallTracer.Level.DETAILS)))
-                .toList();
+    /** A {@link Divergence} does not keep these steps, so this searches for them again. */
+    List<Op> stepsOfFailedProgressCheck() {
+        Stall stall = hasFailedProgressCheck() ? twin.implementation().findStall() : null;
+        return stall == null ? List.of() : stall.steps();
+    }
+
+    /** A failed implementation may throw when it is read. That part then stays empty. */
+    StepSnapshot snapshot() {
+        Side spec =
+                specAfterFailure == null ? new Side(twin.machine(), Accounting.of(twin.machine())) : specAfterFailure;
+        Implementation implementation = twin.implementation();
+        Side impl = getOrNullIfThrown(() ->
+                new Side(implementation.readState(spec.machine()), implementation.readAccounting(spec.machine())));
+        Map<String, Long> rawPtes = getOrNullIfThrown(() -> implementation.rawPtesByAddress(boot));
+        return new StepSnapshot(
+                stepsTaken,
+                spec,
+                // This saves much memory, because successive states of the specification share their unchanged parts.
+                impl != null && impl.equals(spec) ? spec : impl,
+                getOrNullIfThrown(this::readActualState),
+                designState == null ? spec.machine() : designState,
+                rawPtes == null ? Map.of() : rawPtes,
+                implementation.events());
+    }
+
+    private Actual readActualState() {
+        // Nothing is in use at boot, so the reader can take no tolerated value from there.
+        Machine actual = abstraction.machineWithActualTags(boot);
+        return new Actual(
+                actual, abstraction.savedTagsAsText(actual), abstraction.slotData(actual), abstraction.holdings());
     }
 
     /** Returns null if the design makes the code throw, so that a report is still made. */
-    <T extends Object> @Nullable T getOrNullIfThrown(Supplier<T> code) {
+    private <T extends Object> @Nullable T getOrNullIfThrown(Supplier<T> code) {
         // If the design loops for ever, the hang detector makes it throw.
         HangDetector.resetBudget(geometry);
         try {

@@ -58,6 +58,8 @@ public final class Implementation {
     private final BulkCalls bulkCalls;
     private boolean raceOverlapped;
 
+    private @Nullable Result lastResult;
+
     private List<HardwareEvent> events = List.of();
 
     private @Nullable LivenessCheck<Snapshot> liveness;
@@ -87,7 +89,16 @@ public final class Implementation {
         log.stepListener.stepBegins();
         long resultCode = op instanceof Bulk bulk ? runBulk(bulk) : runWithoutDecoding(Binding.forOperation(op), op);
         log.stepListener.stepEnds();
-        return decode(resultCode);
+        Result result = decode(resultCode);
+        lastResult = result;
+        return result;
+    }
+
+    /** What {@link #run} has returned since the last call of this method. Null if it has thrown. */
+    public @Nullable Result takeLastResult() {
+        Result result = lastResult;
+        lastResult = null;
+        return result;
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.model.report.diagram;
 
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.StepSnapshot;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
@@ -60,10 +61,10 @@ public final class Projection {
     }
 
     public static Projection of(RecordedRun run, int step) {
-        RecordedRun.StepSnapshot snapshot = run.snapshots().get(step);
+        StepSnapshot snapshot = run.snapshots().get(step);
         Machine m = snapshot.spec().machine();
         boolean hasContpte = m.bounds().cont() > 0;
-        return hasContpte ? of(m, snapshot.implOnly().rawPtes()) : of(m);
+        return hasContpte ? of(m, snapshot.rawPtes()) : of(m);
     }
 
     /** Both machines must have the same size. */

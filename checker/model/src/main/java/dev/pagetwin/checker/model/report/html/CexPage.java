@@ -41,11 +41,11 @@ public final class CexPage {
 
     private final Map<String, Object> values = new HashMap<>();
 
-    /** Null if the run passes. */
-    private @Nullable FailureMarks marks;
+    private final FailureMarks marks;
 
-    private CexPage(RecordedRun recording, @Nullable Design design) {
+    private CexPage(RecordedRun recording, @Nullable Design design, FailureMarks marks) {
         this.recording = recording;
+        this.marks = marks;
         this.design = design;
         this.sources = new SourceExcerpts(design);
         this.stepList = new CexPageSteps(recording, sources);
@@ -53,28 +53,31 @@ public final class CexPage {
 
     /** {@code design} is null if the recording has only the specification's states. */
     public static CexPage ofFailure(Counterexample cex, RecordedRun recording, @Nullable Design design, String replay) {
-        CexPage page = new CexPage(recording, design);
         FailureMarks marks = FailureMarks.of(cex, recording);
-        page.marks = marks;
-        page.addVerdict(cex, marks, replay);
-        page.stepList.addStepsOfFailure(cex);
+        CexPage page = new CexPage(recording, design, marks);
+        page.addVerdict(cex, replay);
+        page.stepList.addSteps(/* failingNumber= */ cex.steps().size());
+        FailureSentence.ofLaterHarm(cex, recording)
+                .ifPresent(harm ->
+                        page.stepList.setHarm(recording.lastStep(), harm, marks.findingsAt(recording.lastStep())));
         page.addBackground(cex);
         if (design == null) {
             return page;
         }
-        return page.withAdvice(FailureAdvice.placesToLookAt(cex, recording, design))
+        // The browser wraps lines itself.
+        String places = String.join("\n", FailureAdvice.placesToLookAt(cex, recording, design));
+        return page.withAdvice(places.replaceAll("\n +", " ").lines().toList())
                 .withAdvice(FailureAdvice.relatedFiles(cex, design));
     }
 
-    public static CexPage ofPassing(
-            String title, String preset, List<Counterexample.Step> steps, RecordedRun recording, Design design) {
-        CexPage page = new CexPage(recording, design);
+    public static CexPage ofPassing(String title, String preset, RecordedRun recording, Design design) {
+        CexPage page = new CexPage(recording, design, FailureMarks.none());
         page.values.put("failure", false);
         page.values.put("title", title);
         // The state after step 0 is the state at boot.
         Bounds bounds = recording.snapshotAfter(0).spec().machine().bounds();
         page.values.put("about", CexFacts.machineFields(preset, bounds).entrySet());
-        steps.forEach(page.stepList::addOrdinaryStep);
+        page.stepList.addSteps(/* failingNumber= */ 0);
         return page;
     }
 
@@ -106,10 +109,10 @@ public final class CexPage {
         return Templates.page(CexPage.class, "cex", values, "cex.js", "cex.css");
     }
 
-    private void addVerdict(Counterexample cex, FailureMarks marks, String replay) {
+    private void addVerdict(Counterexample cex, String replay) {
         Divergence failure = cex.divergence();
         values.put("failure", true);
-        values.put("title", FailureSentence.of(cex));
+        values.put("title", FailureSentence.of(cex, recording));
         values.put("replay", replay);
         values.put("warning", replayWarning(failure));
         Map<String, String> sentenceByRule = CexFacts.statementsOfBrokenProperties(cex);
@@ -118,24 +121,20 @@ public final class CexPage {
                 failure.broken().stream()
                         .map(rule -> Map.entry(rule, sentenceByRule.getOrDefault(rule, "")))
                         .toList());
-        List<Difference> differences = foundAndExpected(failure, marks);
+        List<Difference> differences = foundAndExpected(failure);
         values.put("differences", differences.stream().limit(DIFFERENCES_SHOWN).toList());
         int more = differences.size() - DIFFERENCES_SHOWN;
         values.put("moreDifferences", more > 0 ? Phrases.count(more, "more difference") : "");
     }
 
     /** What the box of the failing step lists beside a wrong result. */
-    private static List<Difference> foundAndExpected(Divergence failure, FailureMarks marks) {
+    private List<Difference> foundAndExpected(Divergence failure) {
         List<Difference> differences = new ArrayList<>();
         if (failure.throwSite() != null) {
             differences.add(failure.differences().getFirst());
         }
-        differences.addAll(marks.atBrokenRules());
-        differences.addAll(CexFacts.differencesToList(failure));
-        if (differences.isEmpty() && failure.differences().isEmpty()) {
-            // No more is known of a design's own invariant, or of a run that was not replayed.
-            failure.broken().forEach(rule -> differences.add(new Difference(rule, "true", "false")));
-        }
+        differences.addAll(marks.findingsAt(failure.step()));
+        differences.addAll(CexFacts.differencesToList(failure, recording));
         return differences;
     }
 
@@ -144,12 +143,7 @@ public final class CexPage {
             return "Shown as recorded, not replayed: the states are the specification's. "
                     + "Give show the design to see its own.";
         }
-        Divergence replayed = recording.divergence();
-        if (replayed != null && replayed.step() == recorded.step() && replayed.failure() == recorded.failure()) {
-            return "";
-        }
-        String outcome = replayed == null ? "the implementation matches the specification" : "it " + replayed.summary();
-        return "On replay, " + outcome + ".";
+        return CexFacts.replayWarning(recorded, recording);
     }
 
     private void addBackground(Counterexample cex) {

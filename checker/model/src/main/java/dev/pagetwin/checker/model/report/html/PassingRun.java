@@ -34,7 +34,7 @@ public record PassingRun(Preset preset, List<Counterexample.Step> steps, Recorde
 
     /** {@code remarks} are by step number, from 1. */
     public String html(String title, Map<Integer, String> remarks) {
-        return CexPage.ofPassing(title, preset.name(), steps, recording, Designs.reference())
+        return CexPage.ofPassing(title, preset.name(), recording, Designs.reference())
                 .withRemarks(remarks)
                 .html();
     }

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.model.report.FailureMarks;
 import dev.pagetwin.checker.model.report.ObjectTimeline;
 import dev.pagetwin.checker.model.report.ObjectTimelines;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.StepSnapshot;
 import dev.pagetwin.checker.model.report.TimelineKind;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,16 +13,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The states of a run, as the JSON from which {@code cex.js} draws the state before and after any step.
  *
  * @param from the first step with a recorded state; 0 is boot
- * @param isReadable whether the implementation's state could be read after the last step
+ * @param unreadable the steps after which the implementation's state could not be read
  * @param leftOut for each step number, how many objects change in that step but are missing from {@code objects}
  */
-record StateData(int from, int to, boolean isReadable, List<Timeline> objects, Map<Integer, Integer> leftOut) {
+record StateData(int from, int to, List<Integer> unreadable, List<Timeline> objects, Map<Integer, Integer> leftOut) {
     /** Without a limit, a step such as a fork of 1,024 pages would add megabytes. */
     private static final int MAX_OBJECTS = 200;
 
@@ -34,30 +34,27 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
      *
      * @param isEvent whether a value lasts only for its step, as a TLB flush does
      * @param isExpected whether this is ghost state
-     * @param isMarked whether the failure, which is in the last step, concerns this object
+     * @param markedAt the steps after which a rule is broken at this object
      * @param isSuspect whether the object shares a page, address or slot with the failure
      * @param values maps a step number to the values of all attributes after that step. It has an entry for the first
-     *     recorded state, and for each step that changes the object. The failing step may add attributes
+     *     recorded state, and for each step that changes the object
      */
     record Timeline(
             String name,
             String kind,
             boolean isEvent,
             boolean isExpected,
-            boolean isMarked,
+            List<Integer> markedAt,
             boolean isSuspect,
             Map<Integer, List<Object>> values) {}
 
-    static StateData of(RecordedRun recording, @Nullable FailureMarks marks) {
-        List<ObjectTimeline> changed = new ArrayList<>(ObjectTimelines.ofChangedObjects(recording));
-        List<ObjectTimeline> marked = marks == null
-                ? List.of()
-                : marks.timelines(changed).stream().limit(MAX_OBJECTS).toList();
-        changed.removeIf(object -> marked.stream().anyMatch(mark -> mark.isOf(object.kind(), object.name())));
-        List<ObjectTimeline> shown = new ArrayList<>(marked);
-        shown.addAll(ObjectTimelines.mostRelevant(changed, recording.focus(), MAX_OBJECTS - marked.size()));
+    static StateData of(RecordedRun recording, FailureMarks marks) {
+        List<ObjectTimeline> changed = ObjectTimelines.of(recording, marks);
+        List<ObjectTimeline> shown =
+                new ArrayList<>(ObjectTimelines.mostRelevant(changed, recording.focus(), marks, MAX_OBJECTS));
         shown.addAll(ObjectTimelines.mostRelevant(
-                ObjectTimelines.ofExpectedContent(recording), recording.focus(), MAX_EXPECTED));
+                ObjectTimelines.ofExpectedContent(recording), recording.focus(), marks, MAX_EXPECTED));
+
         Set<ObjectTimeline> kept = new HashSet<>(shown);
         Map<Integer, Integer> leftOut = new TreeMap<>();
         for (ObjectTimeline object : changed) {
@@ -72,24 +69,25 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 .thenComparing(ObjectTimeline::kind);
         List<Timeline> timelines = shown.stream()
                 .sorted(displayOrder)
-                .map(object -> timeline(object, marked.contains(object), recording))
+                .map(object -> timeline(object, marks, recording))
                 .toList();
-        boolean isReadable = recording.snapshotAfter(recording.lastStep()).impl() != null;
-        return new StateData(recording.firstRecordedStep(), recording.lastStep(), isReadable, timelines, leftOut);
+        List<Integer> unreadable = recording.snapshots().stream()
+                .filter(snapshot -> snapshot.impl() == null)
+                .map(StepSnapshot::step)
+                .toList();
+        return new StateData(recording.firstRecordedStep(), recording.lastStep(), unreadable, timelines, leftOut);
     }
 
-    private static Timeline timeline(ObjectTimeline object, boolean isMarked, RecordedRun recording) {
+    private static Timeline timeline(ObjectTimeline object, FailureMarks marks, RecordedRun recording) {
         Map<Integer, List<Object>> values = new TreeMap<>();
-        values.put(
-                recording.firstRecordedStep(),
-                jsonValues(object.changes().get(0).before()));
+        values.put(recording.firstRecordedStep(), jsonValues(object.initial()));
         object.changes().forEach(change -> values.put(change.step(), jsonValues(change.after())));
         return new Timeline(
                 object.name(),
                 object.kind().words(),
                 /* isEvent= */ object.kind() == TimelineKind.TLB,
                 /* isExpected= */ object.kind() == TimelineKind.EXPECTED,
-                isMarked,
+                marks.stepsThatMark(object),
                 /* isSuspect= */ recording.focus().isAbout(object.symbols()),
                 values);
     }
@@ -97,8 +95,8 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
     private static List<Object> jsonValues(List<ObjectTimeline.Attribute> attributes) {
         List<Object> texts = new ArrayList<>();
         for (ObjectTimeline.Attribute attribute : attributes) {
-            String impl = attribute.impl();
-            texts.add(impl == null ? attribute.spec() : List.of(attribute.spec(), impl));
+            String spec = attribute.spec();
+            texts.add(spec == null ? attribute.impl() : List.of(spec, attribute.impl()));
         }
         return texts;
     }

@@ -20,6 +20,7 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.TagStore;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -138,6 +139,13 @@ public final class Abstraction {
 
     public List<String> leakedTags() {
         return counters.leakedTags();
+    }
+
+    /** The state of each object that only the implementation has, by name. */
+    public Map<String, String> holdings() {
+        Map<String, String> holdings = new LinkedHashMap<>();
+        view.listHoldings(holdings::put);
+        return holdings;
     }
 
     /** The specification's state, in which each allocated page has the implementation's tags and tag flags. */

@@ -36,14 +36,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record StepGroups(List<Integer> firstSteps, int overlaps) {
     /** Runs the steps on the specification, from boot, to see when each call ends. */
     public static StepGroups groupByCall(Bounds bounds, List<Op> ops) {
-        // For each unfinished call, the index of its first step.
-        Map<CallKey, Integer> inProgress = new HashMap<>();
-        List<Integer> firstSteps = new ArrayList<>();
-        int overlaps = 0;
+        Builder groups = new Builder();
         Machine before = Machine.boot(bounds);
-        for (int step = 0; step < ops.size(); step++) {
+        for (Op op : ops) {
+            Machine after = op.apply(before).machine();
+            groups.add(op, before, after);
+            before = after;
+        }
+        return new StepGroups(List.copyOf(groups.firstSteps), groups.overlaps);
+    }
+
+    /** Groups steps as they are taken, by the states of whatever takes them. */
+    public static final class Builder {
+        /** For each unfinished call, the index of its first step. */
+        private final Map<CallKey, Integer> inProgress = new HashMap<>();
+
+        private final List<Integer> firstSteps = new ArrayList<>();
+
+        private int overlaps;
+
+        /** Returns the index of the first step of this step's call. */
+        public int add(Op taken, Machine before, Machine after) {
+            int step = firstSteps.size();
             // A step may carry a racing access by another CPU, which does not affect the grouping.
-            Op op = Raced.withoutRace(ops.get(step));
+            Op op = Raced.withoutRace(taken);
             CallKey call = CallKey.continuedBy(op, before);
             // A step that continues no call is its own first step.
             int firstOfCall = call == null ? step : inProgress.getOrDefault(call, step);
@@ -54,7 +70,6 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
             overlaps += countWaitingCalls(firstOfCall, inProgress);
             firstSteps.add(firstOfCall);
 
-            Machine after = ops.get(step).apply(before).machine();
             // The step may have begun several kinds of call. Add each, and keep those that really are in progress.
             if (call != null) {
                 inProgress.putIfAbsent(call, firstOfCall);
@@ -64,9 +79,8 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
                 inProgress.putIfAbsent(process, firstOfCall);
             }
             inProgress.keySet().removeIf(started -> !started.isInProgress(after));
-            before = after;
+            return firstOfCall;
         }
-        return new StepGroups(List.copyOf(firstSteps), overlaps);
     }
 
     public int count() {

@@ -65,9 +65,7 @@ function showRun() {
     const rows = [];
     const constant = [];
     after.forEach((attribute, i) => {
-      // What a monitor has found happened during the step, and so has no value before it.
-      if (i >= before.length) rows.push(make("tr", "", Object.assign(value(attribute, "ins"), {colSpan: 2})));
-      else if (differs(attribute) || !same(attribute, before[i])) rows.push(make("tr", "", value(before[i], "del"), value(attribute, "ins")));
+      if (differs(attribute) || !same(attribute, before[i])) rows.push(make("tr", "", value(before[i], "del"), value(attribute, "ins")));
       else if (!ABSENT.test(attribute)) constant.push(attribute);
     });
     if (constant.length > 0) rows.push(across(2, (rows.length > 0 ? "still " : "") + constant.join(", ")));
@@ -120,11 +118,11 @@ function showRun() {
     const expected = [];
     for (const object of data.objects) {
       const after = valueAfter(object, step);
-      const before = valueAfter(object, object.isEvent ? data.from : step - 1);
+      const before = valueAfter(object, object.isEvent ? data.from : step - 1).map(old => differs(old) ? old[1] : old);
       const isUnused = after.every(attribute => ABSENT.test(attribute)) || ["free", "hole", "does not exist"].includes(after[0]);
       if (object.isExpected) {
         if (!isUnused) expected.push(group(object, after, after));
-      } else if (after.some(differs) || (object.isMarked && step === data.to)) wrong.push(group(object, before, after));
+      } else if (after.some(differs) || object.markedAt.includes(step)) wrong.push(group(object, before, after));
       else if (!same(before, after)) changed.push(group(object, before, after));
       else if (!isUnused) (object.isSuspect ? suspects : others).push(group(object, before, after));
     }
@@ -137,7 +135,7 @@ function showRun() {
       parts.push(make("h3", "", "Changed"), note("No PTE, page or slot."));
     }
     if (data.leftOut[step]) parts.push(note(`Left out: ${data.leftOut[step]} more that changed.`));
-    if (step === data.to && !data.isReadable) parts.push(note("The design's state cannot be read after this step. This is the specification's."));
+    if (data.unreadable.includes(step)) parts.push(note("The design's state cannot be read after this step. This is the specification's."));
     if (expected.length > 0) {
       parts.push(table("expected", ["Expected", "what was stored, and must be read back"], withoutRepeats(expected)));
     }

@@ -7,8 +7,6 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.report.FailureMarks;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Difference;
-import dev.pagetwin.checker.model.twin.FailureClass;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,27 +25,17 @@ class FailureMarksTest {
 
     @Test
     @Tag("slow")
-    void everyFailureHasFoundAndExpectedAndMarksItsObject() throws Exception {
+    void everyFailureHasFoundAndExpected() throws Exception {
         for (Counterexample cex : Pages.committed()) {
             Design design = Pages.design(cex);
             RecordedRun recording = RecordedRun.of(cex, design);
             assertThat(CexPage.ofFailure(cex, recording, design, "").html())
                     .as(cex.id())
                     .containsPattern("found <code class=\"impl\">[^<]+</code>, expected <code class=\"spec\">[^<]+<")
-                    .doesNotContain("<code class=\"impl\">false<", "/ content /")
+                    .doesNotContain("<code class=\"impl\">false<", "/ content /", "reads wrong", " mm 0")
                     .doesNotContainPattern("(tags |tags</b>: found <code class=\"impl\">)[0-9][0-9a-f]");
 
-            List<StateData.Timeline> objects = objects(cex, recording);
-            List<StateData.Timeline> marked =
-                    objects.stream().filter(StateData.Timeline::isMarked).toList();
-            assertThat(marked).as(cex.id()).isNotEmpty();
-            if (isWrongInTheLastState(cex)) {
-                assertThat(marked)
-                        .as(cex.id())
-                        .flatMap(object -> object.values().get(cex.steps().size()))
-                        .hasAtLeastOneElementOfType(List.class);
-            }
-            assertThat(objects)
+            assertThat(objects(cex, recording))
                     .filteredOn(object -> object.kind().equals("swap slot"))
                     .noneMatch(slot -> slot.values().toString().contains("tags"));
         }
@@ -62,28 +50,18 @@ class FailureMarksTest {
                 .contains("5. tried: v0 of A is unmapped");
     }
 
-    /** A wrong result, a hang and an inconsistency need not leave a wrong value in any object. */
-    private static boolean isWrongInTheLastState(Counterexample cex) {
-        return cex.divergence().failure() == FailureClass.INVARIANT
-                || (cex.divergence().failure() == FailureClass.DIVERGENCE
-                        && !cex.divergence().differences().stream().allMatch(Difference::isResult));
-    }
-
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            swap-range-free-forgets-invalidate  | s0 tag buffer, leaked tag storage
-            tagstorage-hooks-keep-block         | p2 tag block, leaked tag storage
-            set-keeps-cont                      | A v2-v3 contpte, A v2
+            set-keeps-cont                      | A v2-v3 contpte
             copy-sets-flag-early                | p1
-            tagstorage-mprotect-race-loses-tags | A v0, p1
-            tagstorage-peek-unreserved          | A v0
-            fold-accepts-prot-none              | A v0
-            migration-waits-for-swap-fault      | p0, A call
-            zap-leaks-uncached-slot             | s0
+            tagstorage-mprotect-race-loses-tags | A v0
+            tagstorage-v3-blocks                | A v8
+            tagstorage-hooks-keep-block         | block p2
+            adi-zap-leaks-tags                  | descriptor 0 of process A
             """)
-    void marksTheObjectsOfEachKindOfFailure(String bug, String names) throws Exception {
+    void marksTheObjectAtWhichARuleIsBroken(String bug, String names) throws Exception {
         assertThat(objects(bug))
-                .filteredOn(StateData.Timeline::isMarked)
+                .filteredOn(object -> !object.markedAt().isEmpty())
                 .map(StateData.Timeline::name)
                 .containsExactly(names.split(", "));
     }
