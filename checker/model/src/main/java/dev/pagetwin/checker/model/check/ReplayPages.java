@@ -10,7 +10,6 @@ import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import java.util.List;
@@ -31,11 +30,14 @@ public final class ReplayPages {
     /** Adds no report to a test that has not passed, or whose states would not fit on a page. */
     static TestResult withPassingRun(
             TestResult test, String preset, Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        if (test.verdict() != Verdict.PASS || ops.isEmpty() || ops.size() > ReplayCost.countStatesThatFitInReport(bounds)) {
+        if (test.verdict() != Verdict.PASS
+                || ops.isEmpty()
+                || ops.size() > ReplayCost.countStatesThatFitInReport(bounds)) {
             return test;
         }
         String title = "No failure in " + Phrases.count(ops.size(), "step") + " of " + design.name();
-        return test.withHtml(() -> Watchdog.watch(() -> CexPage.ofPassing(title, preset, RecordedRun.of(bounds, design, compare, ops), design)
-                    .html()));
+        return test.withHtml(() -> Watchdog.watch(
+                () -> CexPage.ofPassing(title, preset, RecordedRun.of(bounds, design, compare, ops), design)
+                        .html()));
     }
 }
