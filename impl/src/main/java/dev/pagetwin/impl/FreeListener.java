@@ -20,6 +20,6 @@ public interface FreeListener {
     /** The block of tag storage that starts at this frame gets its first user. */
     void blockReserved(@PfnNo int block);
 
-    /** It loses its last user. A design may keep it until the kernel allocates one of its frames. */
+    /** The block loses its last user. A design may keep it until the kernel allocates one of its frames. */
     void blockReleased(@PfnNo int block);
 }

@@ -12,25 +12,24 @@ import dev.pagetwin.spec.id.PfnNo;
 final class ReclaimableFolios {
     private final KernelView view;
 
-    /** The folios that are not pinned. */
-    private final Bitmap all;
+    private final Bitmap unpinned;
 
-    /** The ones that can free a frame without a new slot: by a split, or because they have a slot already. */
+    /** The unpinned ones that can free a frame without a new slot: by a split, or because they have a slot already. */
     private final Bitmap withoutNewSlot;
 
     ReclaimableFolios(KernelView view) {
         this.view = view;
-        all = new Bitmap(view.geometry().frames(), view.geometry().thresholds());
+        unpinned = new Bitmap(view.geometry().frames(), view.geometry().thresholds());
         withoutNewSlot = new Bitmap(view.geometry().frames(), view.geometry().thresholds());
     }
 
     void addNew(@PfnNo int head) {
-        all.add(head);
+        unpinned.add(head);
     }
 
     /** For a folio that may have come to qualify in any way. */
     void add(@PfnNo int head) {
-        all.add(head);
+        unpinned.add(head);
         if (view.order(head) > 0 || view.folioSlot(head) != Ids.NO_SLOT) {
             withoutNewSlot.add(head);
         }
@@ -39,7 +38,7 @@ final class ReclaimableFolios {
     /** The next head below {@code end}: from {@code from} on, or else from frame 0 on, or else -1. */
     @PfnNo
     int next(int from, int end, boolean hasFreeSlot) {
-        Bitmap listed = hasFreeSlot ? all : withoutNewSlot;
+        Bitmap listed = hasFreeSlot ? unpinned : withoutNewSlot;
         @PfnNo int frame = nextInCircle(listed, from, end);
         while (frame != Ids.NO_PFN) {
             boolean isMovable = !view.isFree(frame) && view.head(frame) == frame && view.pincount(frame) == 0;

@@ -130,6 +130,7 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
+    /** @throws IllegalStateException in a manager, if the design does not give the frame's block back */
     @Override
     public void beforeAllocation(@PfnNo int frame) {
         if (isStorageFrame(frame) && isTaken(blockAround(frame))) {

@@ -125,7 +125,7 @@ class ManagerWithTwinTest {
         }
     }
 
-    /** Its system calls take single steps and batches. */
+    /** With page table hooks, a system call takes single steps and batches. */
     @Group
     class ContpteDesign implements MemoryContract {
         @Override
