@@ -127,7 +127,7 @@ class TargetOptionsTest {
                                 "--counterexamples",
                                 Counterexamples.directory())
                         .words())
-                .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need a swap profile");
+                .containsPattern("replayed, 0 failed, \\d+ skipped \\(\\d+: the steps need swap settings");
     }
 
     @Test
