@@ -132,7 +132,8 @@ final class TracedTwin {
         int firstOfCall = groups.add(op, before, after) + 1;
         int number = ++stepsTaken;
         // Such a step does not belong to the call that its process is in.
-        boolean isOfAnotherCall = new Result.Rejected(Rejection.NO_SUCH_CALL).equals(found);
+        boolean isOfAnotherCall =
+                found instanceof Result.Rejected rejected && rejected.reason() == Rejection.NO_SUCH_CALL;
         return new RecordedStep(
                 number, op, phase, found, specified.result(), isOfAnotherCall ? number : firstOfCall, calls);
     }
