@@ -184,7 +184,7 @@ class CommandsTest {
     void correctUserDesignPasses() {
         CliRun result = CliRun.of("check", "--design", OwnDesign.class.getName(), "--steps", 20_000, "--verbose");
         assertThat(result.code()).isIn(ExitCode.PASS, ExitCode.INCONCLUSIVE);
-        assertThat(result.out()).contains("had to follow the design");
+        assertThat(result.words()).contains("ran with the design's own times");
     }
 
     @ParameterizedTest

@@ -47,7 +47,7 @@ public final class DesignPresets {
         if (adaptedPresets > 0) {
             // The report calls a preset a "small model".
             notes.add(Phrases.count(adaptedPresets, "small model")
-                    + " had to follow the design in when tags are saved and zeroed");
+                    + " ran with the design's own times for saving and zeroing tags");
         }
         return notes;
     }
