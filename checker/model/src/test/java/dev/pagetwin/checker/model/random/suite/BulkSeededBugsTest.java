@@ -69,10 +69,10 @@ class BulkSeededBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             manager/PageBytes | startOf(own) + PAGE, | startOf(own) + PAGE - 1, | expected 0, found
-            manager/Manager | frame >= config.frames() - config.cmaFrames() | frame >= config.frames() | a long-term pin
+            manager/Pins | frame >= endOfOrdinary | frame >= parts.config.frames() | a long-term pin
             manager/Cma | parts.frames.withhold(first, size); | '' | which is a device's
-            manager/Cma | taken.set(first, first + size); | '' | overlaps another
-            manager/Manager | must(longTerm ? steps.pinLongTerm(pid, va) : steps.pin(pid, va)); | '' | has left frame
+            manager/Cma | available.takeUpTo(size).first() | start | overlaps another
+            manager/Pins | frame = view.pinnedPage(mm, va); | unpin(mm, va); | has left frame
             """)
     void aChainShowsTheBugOfTheManagerInFewCalls(String sourceFile, String correct, String wrong, String finding)
             throws Exception {
