@@ -370,6 +370,20 @@ final class CallEdits {
         return matching;
     }
 
+    /** Before that call, its caller stores a tag in its first tagged page, at the offset that the last call uses. */
+    static List<MemoryCall> taggingBefore(int index, List<MemoryCall> calls, MemoryTraits traits) {
+        ChainDraft draft = new ChainDraft(traits);
+        calls.subList(0, index).forEach(draft::add);
+        int pid = calls.get(index).caller();
+        int offset = calls.getLast() instanceof Access last ? last.pointer().offset() : 0;
+        List<MemoryCall> tagging = new ArrayList<>(calls);
+        draft.pagesOf(pid).entrySet().stream()
+                .filter(entry -> entry.getValue().tagged())
+                .findFirst()
+                .ifPresent(entry -> tagging.add(index, new Stg(new Pointer(pid, entry.getKey(), offset).withTag(1))));
+        return withMatchingTags(tagging, traits);
+    }
+
     static List<MemoryCall> unmappingAll(List<MemoryCall> calls, MemoryTraits traits) {
         ChainDraft draft = new ChainDraft(traits);
         calls.reversed().stream()

@@ -18,6 +18,7 @@ import java.util.Set;
 record Diagnosis(MemoryMismatch failure, String symptom, List<Trigger> suspects, int suspect, Trigger trigger) {
     static final String CRASH = "crash";
     static final String HANG = "hang";
+    static final String WRONG_TAG = "wrong tag";
 
     private static final String NOT_MAPPED = "page is not mapped";
     private static final String MAPPED = "page is mapped";
@@ -96,7 +97,7 @@ record Diagnosis(MemoryMismatch failure, String symptom, List<Trigger> suspects,
         if (allowed.equals(List.of(TAG_CHECK))) {
             return "no tag check";
         }
-        return found.equals(TAG_CHECK) || access.unit() == MemoryCall.Unit.TAG ? "wrong tag" : "wrong byte";
+        return found.equals(TAG_CHECK) || access.unit() == MemoryCall.Unit.TAG ? WRONG_TAG : "wrong byte";
     }
 
     boolean isSilence() {

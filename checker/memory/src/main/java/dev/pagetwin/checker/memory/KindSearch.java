@@ -1,16 +1,20 @@
 package dev.pagetwin.checker.memory;
 
 import dev.pagetwin.spec.memory.Memory;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -48,7 +52,7 @@ public final class KindSearch {
         /** The calls that mean something to a kernel, such as those of a process that exists. */
         List<MemoryCall> possible(List<MemoryCall> calls);
 
-        /** The answers end early only with a failure or a silence. */
+        /** The answers end early only with a failure or a silence. Any thread may ask, but one at a time. */
         List<Answer> answersTo(List<MemoryCall> calls, Purpose purpose);
     }
 
@@ -80,12 +84,17 @@ public final class KindSearch {
         }
     }
 
+    private record Attempt(
+            Chain chain, List<Trigger> avoided, List<MemoryCall> calls, CompletableFuture<List<Answer>> answers) {}
+
     private final Kernel kernel;
     private final MemoryTraits traits;
     private final boolean isThorough;
     private final Consumer<FailureKind> listener;
     private final MemoryTally tally = new MemoryTally();
     private final List<Kind> kinds = new ArrayList<>();
+    private final Queue<Attempt> unjudged = new ArrayDeque<>();
+    private CompletableFuture<List<Answer>> lastAnswers = CompletableFuture.completedFuture(List.of());
     private int chains;
 
     /**
@@ -112,34 +121,60 @@ public final class KindSearch {
         kinds.removeIf(kind -> kind.finding == finding);
     }
 
+    /** The last attempt is left running, so that the kernel works while the caller draws the next chain. */
     public void test(Chain chain) {
         chains++;
-        List<Trigger> avoided = new ArrayList<>();
-        kinds.stream()
-                .filter(kind -> kind.finding.repeats() && kind.isAvoidedIn(chains, isThorough))
-                .forEach(kind -> avoided.add(kind.finding.diagnosis.trigger()));
-        while (run(chain.callsFor(traits.avoiding(avoided)), tally, Purpose.SEARCH) instanceof Diagnosis failure) {
-            Kind kind = explaining(failure) instanceof Kind known ? known : identify(failure);
-            kind.failures++;
-            if (!kind.finding.repeats() || avoided.contains(kind.finding.diagnosis.trigger())) {
-                return;
-            }
-            avoided.add(kind.finding.diagnosis.trigger());
+        send(
+                chain,
+                kinds.stream()
+                        .filter(kind -> kind.finding.repeats() && kind.isAvoidedIn(chains, isThorough))
+                        .map(kind -> kind.finding.diagnosis.trigger())
+                        .toList());
+        while (unjudged.size() > 1) {
+            judge(unjudged.remove());
         }
     }
 
-    private @Nullable Diagnosis run(List<MemoryCall> chain, MemoryTally counts, Purpose purpose) {
+    /** Judges what {@link #test} has left running. */
+    public void finish() {
+        while (!unjudged.isEmpty()) {
+            judge(unjudged.remove());
+        }
+    }
+
+    private void send(Chain chain, List<Trigger> avoided) {
+        List<MemoryCall> calls = kernel.possible(chain.callsFor(traits.avoiding(avoided)));
+        lastAnswers = lastAnswers.thenApplyAsync(_ -> kernel.answersTo(calls, Purpose.SEARCH));
+        unjudged.add(new Attempt(chain, avoided, calls, lastAnswers));
+    }
+
+    private void judge(Attempt attempt) {
+        if (failureOf(attempt.calls, Futures.await(attempt.answers), tally) instanceof Diagnosis failure) {
+            Kind kind = explaining(failure) instanceof Kind known ? known : identify(failure);
+            kind.failures++;
+            Trigger trigger = kind.finding.diagnosis.trigger();
+            if (kind.finding.repeats() && !attempt.avoided.contains(trigger)) {
+                send(
+                        attempt.chain,
+                        Stream.concat(attempt.avoided.stream(), Stream.of(trigger))
+                                .toList());
+            }
+        }
+    }
+
+    private @Nullable Diagnosis rerun(List<MemoryCall> chain, Purpose purpose) {
+        Futures.await(lastAnswers);
         List<MemoryCall> calls = kernel.possible(chain);
+        return failureOf(calls, kernel.answersTo(calls, purpose), new MemoryTally());
+    }
+
+    private @Nullable Diagnosis failureOf(List<MemoryCall> calls, List<Answer> answers, MemoryTally counts) {
         try {
-            MemoryJudge.judge(calls, kernel.answersTo(calls, purpose), traits, counts);
+            MemoryJudge.judge(calls, answers, traits, counts);
             return null;
         } catch (MemoryMismatch failure) {
             return Diagnosis.of(failure, traits);
         }
-    }
-
-    private @Nullable Diagnosis rerun(List<MemoryCall> calls, Purpose purpose) {
-        return run(calls, new MemoryTally(), purpose);
     }
 
     private @Nullable Kind explaining(Diagnosis failure) {
@@ -155,7 +190,8 @@ public final class KindSearch {
             // The shorter calls have needed what earlier ones left behind.
             shrunk = simplest(again, Purpose.REPEAT);
         }
-        FailureKind finding = new FailureKind(shrunk == null ? failure : shrunk, traits, /* repeats= */ shrunk != null);
+        FailureKind finding = new FailureKind(
+                shrunk == null ? failure : withAStoredTag(shrunk), traits, /* repeats= */ shrunk != null);
         Kind kind = kinds.stream()
                 .filter(known -> finding.isCaseOf(known.finding))
                 .findFirst()
@@ -174,6 +210,23 @@ public final class KindSearch {
             }
         }
         return null;
+    }
+
+    /** Where no tag was stored, a wrong one is left from the frame's last use. After a boot, a C file would find 0. */
+    private Diagnosis withAStoredTag(Diagnosis shrunk) {
+        List<MemoryCall> calls = shrunk.failure().calls();
+        boolean storesTags = calls.stream()
+                .anyMatch(call -> call instanceof MemoryCall.Access access
+                        && access.writes()
+                        && access.unit() == MemoryCall.Unit.TAG);
+        return shrunk.symptom().equals(Diagnosis.WRONG_TAG)
+                        && !storesTags
+                        && rerun(CallEdits.taggingBefore(shrunk.suspect(), calls, traits), Purpose.REPEAT)
+                                instanceof Diagnosis tagged
+                        && tagged.symptom().equals(shrunk.symptom())
+                        && tagged.trigger().equals(shrunk.trigger())
+                ? tagged
+                : shrunk;
     }
 
     private Kind add(FailureKind finding) {

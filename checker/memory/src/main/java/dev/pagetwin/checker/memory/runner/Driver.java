@@ -163,7 +163,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
 
     /** @throws SetupException if the runner does not start again, or damages the text */
     @Override
-    public List<Answer> answersTo(List<MemoryCall> calls, KindSearch.Purpose purpose) {
+    public synchronized List<Answer> answersTo(List<MemoryCall> calls, KindSearch.Purpose purpose) {
         if (calls.isEmpty()) {
             return List.of();
         }
@@ -258,7 +258,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         if (runner instanceof RunnerProcess running) {
             running.send(DriverProtocol.QUIT);
             running.awaitEnd();

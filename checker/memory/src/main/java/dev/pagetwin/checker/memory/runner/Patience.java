@@ -26,16 +26,16 @@ final class Patience {
         return full;
     }
 
-    Duration whileShrinking() {
+    synchronized Duration whileShrinking() {
         return brief;
     }
 
-    Duration forAChain() {
+    synchronized Duration forAChain() {
         return Collections.min(List.of(brief.multipliedBy(FACTOR), full));
     }
 
     /** After a false alarm. Returns false if the short limit is the full one already. */
-    boolean grow() {
+    synchronized boolean grow() {
         boolean grows = brief.compareTo(full) < 0;
         brief = forAChain();
         return grows;

@@ -18,6 +18,7 @@ import dev.pagetwin.checker.memory.Chain;
 import dev.pagetwin.checker.memory.Chains;
 import dev.pagetwin.checker.memory.FailureKind;
 import dev.pagetwin.checker.memory.FailureKind.Step;
+import dev.pagetwin.checker.memory.Futures;
 import dev.pagetwin.checker.memory.KindSearch;
 import dev.pagetwin.checker.memory.MemoryTally;
 import java.io.IOException;
@@ -32,7 +33,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
@@ -137,6 +137,7 @@ public final class RunnerCheck {
                 chains++;
                 collect(search, /* waits= */ false);
             }
+            search.finish();
             collect(search, /* waits= */ true);
         } catch (CancellationException _) {
             // What has been found so far is reported.
@@ -196,7 +197,7 @@ public final class RunnerCheck {
         for (Map.Entry<FailureKind, CompletableFuture<Boolean>> entry : List.copyOf(running.entrySet())) {
             FailureKind finding = entry.getKey();
             if (waits || entry.getValue().isDone()) {
-                boolean hasFailed = resultOf(entry.getValue());
+                boolean hasFailed = Futures.await(entry.getValue());
                 running.remove(finding);
                 confirmed.put(finding, hasFailed);
                 if (finding.isHang() && !hasFailed && driver.patience.grow()) {
@@ -205,14 +206,6 @@ public final class RunnerCheck {
                     context.progress().line("found " + finding.signature());
                 }
             }
-        }
-    }
-
-    private static boolean resultOf(CompletableFuture<Boolean> run) {
-        try {
-            return run.join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
     }
 

@@ -60,8 +60,10 @@ static const char *result(long found, const void *right)
 
 	if (found != -1)
 		return found == (long)right ? "0" : "another_address";
+	if (errno > 0 && errno <= ENOTSUP && names[errno])
+		return names[errno];
 	sprintf(other, "errno_%d", errno);
-	return errno > 0 && errno <= ENOTSUP && names[errno] ? names[errno] : other;
+	return other;
 }
 
 static const char *try_mmap(char *start, long length, int prot, int flags)
