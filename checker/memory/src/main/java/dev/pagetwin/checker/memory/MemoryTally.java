@@ -185,7 +185,7 @@ public final class MemoryTally {
         lines.add(count(chains, "chain") + ", " + pressure + count(calls, "call")
                 + (checks.isEmpty() ? "" : ", checked for " + String.join(" and ", checks)));
         String budget = tested.copiesRanges()
-                ? ", and arrays of " + count(longestArray, "page")
+                ? "; " + count(longestArray, "page") + " written at once"
                 : ", within a budget of single calls; override " + String.join(", ", tested.inheritedRanges())
                         + " for more";
         lines.add("reached: a range of " + count(longestMapping, "page") + "; " + mostProcesses
