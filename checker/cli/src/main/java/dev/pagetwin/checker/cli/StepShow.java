@@ -156,12 +156,11 @@ public final class StepShow {
                     + ServedModel.maxSteps(bounds) + " for --html or --itf on a machine of this size");
         }
         RecordedRun recording = RecordedRun.of(bounds, design, compare, run.ops());
-        List<Counterexample.Step> steps = Counterexample.stepsOf(run);
         writeIfRequested(
                 html,
                 () -> CexPage.ofPassing(title, /* preset= */ "by-hand", recording, design)
                         .html());
-        writeIfRequested(itf, () -> Json.text(Itf.of(source, title, steps, recording)) + "\n");
+        writeIfRequested(itf, () -> Json.text(Itf.of(source, title, recording)) + "\n");
     }
 
     private void printComment(String text) {

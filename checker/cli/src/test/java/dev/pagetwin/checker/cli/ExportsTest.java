@@ -284,6 +284,18 @@ class ExportsTest {
                 .isEqualTo(states.get(3).getAsJsonObject().get("impl"));
     }
 
+    @Test
+    void itfHasWhatTheDesignReturnedAndTheExpectedResultWhereThatDiffers() throws IOException {
+        Path itf = temp.resolve("a.itf.json");
+        CliRun.of("show", "failed-save-reports-success", "--itf", itf, "--quiet");
+        List<JsonObject> steps = json(itf).getAsJsonArray("states").asList().stream()
+                .map(state -> state.getAsJsonObject().getAsJsonObject("#meta"))
+                .toList();
+        assertThat(steps).filteredOn(step -> step.has("expected")).containsExactly(steps.getLast());
+        assertThat(steps.getLast().get("result").getAsString()).isEqualTo("ok");
+        assertThat(steps.getLast().get("expected").getAsString()).isEqualTo("failed ENOMEM");
+    }
+
     /** These runs stop inside copy-on-write and mremap, whose states have a field that Java calls {@code from}. */
     @ParameterizedTest
     @ValueSource(strings = {"cow-forgets-tags", "set-keeps-cont"})

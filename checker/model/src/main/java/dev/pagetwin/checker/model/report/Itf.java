@@ -6,6 +6,7 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.twin.text.Records;
 import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -42,7 +43,12 @@ public final class Itf {
     private record StateMeta(
             int index, @Json.Inline @Nullable StepMeta step) {}
 
-    private record StepMeta(String action, Map<String, String> arguments, String result) {}
+    /** @param expected the specification's result, unless the design has returned that */
+    private record StepMeta(
+            String action,
+            Map<String, String> arguments,
+            String result,
+            @Json.OmitNull @Nullable String expected) {}
 
     /** ITF's form for one case of a sum type. {@code tag} is the name of the case. */
     private record Variant(String tag, Object value) {}
@@ -50,17 +56,18 @@ public final class Itf {
     private Itf() {}
 
     public static Record of(Counterexample cex, RecordedRun recording) {
-        return of(cex.id() + ".cex", cex.title(), cex.steps(), recording);
+        return of(cex.id() + ".cex", cex.title(), recording);
     }
 
-    public static Record of(String source, String title, List<Counterexample.Step> steps, RecordedRun recording) {
+    public static Record of(String source, String title, RecordedRun recording) {
         String status = recording.divergence() == null ? "ok" : "violation";
+        int checked = recording.stepsIn(RecordedStep.Phase.CHECKED).size();
         return new Trace(
                 new TraceMeta("ITF", FORMAT, source, status, title),
                 List.of("action", "spec", "impl"),
                 recording.snapshots().stream()
-                        .filter(snapshot -> snapshot.step() <= steps.size())
-                        .map(snapshot -> state(snapshot, steps))
+                        .filter(snapshot -> snapshot.step() <= checked)
+                        .map(snapshot -> state(snapshot, recording))
                         .toList());
     }
 
@@ -69,15 +76,19 @@ public final class Itf {
         return new Trace(new TraceMeta("ITF", FORMAT, /* source= */ "", "error", reason), List.of(), List.of());
     }
 
-    private static TraceState state(StepSnapshot snapshot, List<Counterexample.Step> steps) {
+    private static TraceState state(StepSnapshot snapshot, RecordedRun recording) {
         String action = "boot";
         StepMeta meta = null;
         // Step 0 stands for boot.
         if (snapshot.step() > 0) {
-            Counterexample.Step step = steps.get(snapshot.step() - 1);
-            String result = step.result().text();
+            RecordedStep step = recording.step(snapshot.step());
+            String result = step.found() instanceof Result found ? found.text() : step.foundText();
             action = OpText.of(step.op()) + " = " + result;
-            meta = new StepMeta(Ops.kindOf(step.op()).name(), arguments(step.op()), result);
+            meta = new StepMeta(
+                    Ops.kindOf(step.op()).name(),
+                    arguments(step.op()),
+                    result,
+                    step.hasWrongResult() ? step.expectedText() : null);
         }
         return new TraceState(
                 new StateMeta(snapshot.step(), meta), action, toItf(snapshot.spec()), toItf(snapshot.impl()));
