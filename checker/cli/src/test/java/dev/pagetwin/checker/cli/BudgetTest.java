@@ -28,7 +28,7 @@ class BudgetTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void theAdvisedStepsPass() {
         String needed = check("--steps=10000").words().split(", or at least --steps ")[1];
         CliRun advised = check("--steps=" + needed.strip());

@@ -170,7 +170,7 @@ class ReferenceBugTest {
 
     /** The design of a file in counterexamples/fixed keeps its tags in the same store. */
     @Test
-    @Tag("slow")
+    @Tag("nightly")
     void aLeakInTheTagStoreGivesTheSameFileOnAnyNumberOfThreads() throws Exception {
         breakClass("arch/mte/store/", "MapTagStore", "saved.removeKey\\(key\\);", "");
         CliRun run = withBrokenReference("check", "--threads=1", "--progress=none");

@@ -188,7 +188,7 @@ class RefinementOfDesignsTest {
     /** Both failing paths set the PTE after {@code swap-in-free.slot} has freed the slot. */
     @ParameterizedTest
     @CsvSource({"adi-repaired, ''", "mte-2020-fixed, swap-in-free writable-swap-in"})
-    @Tag("slow")
+    @Tag("nightly")
     void aSeriesFailsOnlyWhereItDoesHarm(String name, String failingPath) throws Exception {
         Design design = design(name);
         Set<String> failingPaths = new LinkedHashSet<>();

@@ -53,6 +53,7 @@ class ReviewCommandTest {
     private Path temp;
 
     @Test
+    @Tag("nightly")
     void postedAdiFailsAllButThePmdQuestionsAndRepairedAdiNone() throws Exception {
         JsonObject json = answered("adi", temp, "--posted");
         assertThat(CliRun.of("replay", temp.resolve("adi-fork.cex")).code())

@@ -53,6 +53,7 @@ class TagStorageDesignTest {
     }
 
     @Test
+    @Tag("nightly")
     void v2AndV3HaveNoEffectWithFixedTagStorage() throws IOException {
         assertThat(divergesAfter(TagStorageDesign.V2, "contpte+mremap")).isNull();
         assertThat(divergesAfter(TagStorageDesign.V3, "contpte+mremap")).isNull();

@@ -89,6 +89,7 @@ class CheckLinuxTest {
     }
 
     @Test
+    @Tag("nightly")
     void theReportIsTheSameWithAColdAWarmAndADamagedIndex() throws IOException {
         List<Path> others = linux.indexes();
         Output.write(

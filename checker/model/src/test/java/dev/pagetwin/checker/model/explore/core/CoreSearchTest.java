@@ -32,6 +32,7 @@ class CoreSearchTest {
 
     @ParameterizedTest
     @CsvSource({"TaggedSwap, '[13167, 9723]'", "ContpteBlocks, [14475]", "DynamicTagStorage, [30475]"})
+    @Tag("slow")
     void theSizesOfCheckTakeEveryStep(String name, String expectedStates) {
         List<SizedCore> sizes = CoreSizes.all().stream()
                 .filter(core -> core.core().equals(name))

@@ -26,6 +26,7 @@ class WholeCallsTest {
     }
 
     @Test
+    @Tag("slow")
     void everyOfferCanBeTakenAndEveryRefusalIsRefused() {
         List<String> offers = duringMunmap().offers();
         assertThat(offers).anyMatch(line -> line.startsWith("madvise.dontneed"));
