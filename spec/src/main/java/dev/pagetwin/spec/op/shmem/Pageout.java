@@ -166,7 +166,7 @@ public final class Pageout {
     }
 
     /** Reclaim gives up on the page and unlocks it. */
-    @Operation(kernel = "folio_putback_lru", ends = WORK, text = "{page} is put back")
+    @Operation(kernel = "folio_putback_lru", ends = WORK, text = "reclaim lets go of {page}")
     public record Putback(Pfn page) implements Op {
         @Override
         public @Nullable Rejection guard(Machine m) {

@@ -9,7 +9,8 @@ import picocli.CommandLine.Option;
 public final class CompareOptions {
     @Option(
             names = "--strict",
-            description = "Also fail a design that keeps its promises, but chooses otherwise than the reference.")
+            description =
+                    "Also fail a design that is correct, but acts unlike the reference, as in when it folds PTEs.")
     private boolean strict;
 
     /** The reference, for which null also stands, is always compared strictly. */

@@ -30,7 +30,7 @@ public final class ExhaustiveOptions {
             names = "--max-states",
             paramLabel = "N",
             converter = Converters.Count.class,
-            description = "Leave a preset at the first depth with more than N states in all, as INCONCLUSIVE. "
+            description = "End a preset's search as INCONCLUSIVE once it has over N states and its depth is complete. "
                     + "Default: unlimited.")
     private @Nullable Integer maxStates;
 

@@ -30,7 +30,8 @@ public final class ShrinkOptions {
 
     @Option(
             names = "--exhaustive",
-            description = "Search all shorter runs to prove the length minimal. Only for files that compare state.")
+            description =
+                    "Try every shorter run, to prove that none fails. Only for a file with the line 'compare state'.")
     private boolean exhaustive;
 
     @Mixin
