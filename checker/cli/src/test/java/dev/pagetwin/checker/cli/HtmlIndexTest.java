@@ -135,7 +135,7 @@ class HtmlIndexTest {
     void aCheckWithoutAFailureHasItsChartsAndSaysWhatIsMissing() throws IOException {
         Document index = indexOf("check", "--design=mte", "--preset=tiny-swap", "--steps=10");
         assertThat(index.select("h2").eachText())
-                .containsSubsequence("Failures", "Inconclusive", "Properties reached", "Race coverage");
+                .containsSubsequence("Failures", "Inconclusive or refused", "Properties reached", "Race coverage");
     }
 
     @Test
@@ -151,8 +151,12 @@ class HtmlIndexTest {
     void aFailureOfMemoryLinksToItsCallsAndItsCFile() throws IOException {
         // The first bug of that file hides a hole.
         String compiler = "cc -Wl,--wrap=syscall -DBUGS=1 " + ROOT.resolve("checker/cli/src/test/c/wrong-kernel.c");
-        Document report = firstFailure(indexOf("memory", "--cc", compiler, "--steps=3000"));
+        Document index = indexOf("memory", "--cc", compiler, "--steps=3000");
+        Document report = firstFailure(index);
 
+        assertThat(index.select("#others"))
+                .as("no PASS for the chains that have failed")
+                .isEmpty();
         assertThat(report.expectFirst("#text").text()).containsPattern("1 +\\w+\\(");
         assertThat(file(report.expectFirst("#file").attr("href"))).content().contains("int main(");
     }

@@ -89,7 +89,7 @@ class MemoryCommandTest {
         assertThat(run.code()).as(run.out()).isEqualTo(ExitCode.PASS);
         assertThat(run.words())
                 .contains("a range of ", "; 16 processes;", "not tested: ", "swap; ")
-                .doesNotContain("no chain reached")
+                .doesNotContain("no chain succeeded")
                 .endsWith("PASS: no failure in 320 chains");
         assertThat(temp.resolve("out")).doesNotExist();
     }
@@ -271,6 +271,6 @@ class MemoryCommandTest {
                 "qemu-aarch64");
 
         assertThat(run.code()).as(run.out()).isEqualTo(ExitCode.PASS);
-        assertThat(run.words()).contains("not tested: swap,").doesNotContain("no chain reached");
+        assertThat(run.words()).contains("not tested: swap,").doesNotContain("no chain succeeded");
     }
 }

@@ -112,6 +112,12 @@ public final class KindSearch {
         return tally;
     }
 
+    /** Also those that are still running. */
+    public long calls() {
+        return tally.calls()
+                + unjudged.stream().mapToLong(attempt -> attempt.calls.size()).sum();
+    }
+
     public List<FailureKind> findings() {
         return kinds.stream().map(kind -> kind.finding).toList();
     }

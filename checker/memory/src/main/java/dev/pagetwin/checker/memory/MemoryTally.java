@@ -230,7 +230,9 @@ public final class MemoryTally {
             untested.add((tested.isKernel() ? "" : "it lacks ") + String.join(", ", lacking));
         }
         if (!missed.isEmpty()) {
-            untested.add("no chain reached " + String.join(", ", missed));
+            // The chains leave out a kernel's calls once they have failed.
+            untested.add(
+                    (tested.isKernel() ? "no chain succeeded with " : "no chain reached ") + String.join(", ", missed));
         }
         if (chainsCutShort > 0) {
             untested.add("the end of " + count(chainsCutShort, "chain") + " whose refusals left too many states open");

@@ -37,7 +37,12 @@ public record RunResult(
     /** Stands in for the result of a run that has none. */
     public static RunResult ofError(String message) {
         String line = Output.oneLine(String.join("; ", message.strip().split("\\R\\s*", -1)));
-        return new RunResult(List.of(TestResult.of("run", Verdict.INCONCLUSIVE, line)), List.of());
+        return new RunResult(
+                List.of(TestResult.of("run", Verdict.INCONCLUSIVE, line)),
+                List.of(),
+                line,
+                /* json= */ null,
+                /* html= */ null);
     }
 
     /** FAIL for a new failure; else INCONCLUSIVE if a test is inconclusive or none ran; else PASS. */

@@ -162,7 +162,7 @@ public final class RunnerCheck {
         Budget budget = context.budget();
         if (budget.steps() instanceof Long steps) {
             // A chain counts even if its first call fails.
-            return (double) Math.max(chains, search.tally().calls()) / steps;
+            return (double) Math.max(chains, search.calls()) / steps;
         }
         return budget.time() instanceof Duration time
                 ? (double) (System.nanoTime() - start) / time.toNanos()
@@ -216,7 +216,9 @@ public final class RunnerCheck {
                 .filter(finding -> context.baseline().isBeingRecorded() || isKnown(finding))
                 .count();
         List<String> tested = tally.describe(List.of());
-        tests.add(RunnerVerdicts.ofChains(tested.getFirst(), obstacle));
+        if (known == findings.size() || !obstacle.isEmpty()) {
+            tests.add(RunnerVerdicts.ofChains(tested.getFirst(), obstacle));
+        }
 
         List<String> summary = new ArrayList<>();
         tested.forEach(line -> summary.addAll(Wrap.words("", line)));

@@ -20,7 +20,8 @@ public final class CheckPage {
     /** @param hasFailures whether a test has failed, even in a way that the baseline accepts */
     public static RunHtml of(CheckReport report, boolean hasFailures, Throughput throughput) {
         List<String> notes = new ArrayList<>();
-        notes.add("design " + report.design() + ", seed " + report.seed() + ", " + report.budgetText());
+        notes.add(
+                "design " + report.design() + ", seed " + report.seed() + ", with a budget of " + report.budgetText());
         report.coverageByPart().forEach((part, covered) -> notes.add(part + ": " + covered));
         notes.addAll(report.notes());
         // The counts leave out replays, so they may say "never" of the very property that has been broken.

@@ -33,7 +33,7 @@ final class SharedSections {
         if (!rates.isEmpty()) {
             sections.add(new Section(
                     "Throughput over time",
-                    "Timing varies between runs. With --steps, everything else is reproducible.",
+                    "Timing varies between runs.",
                     Plots.lineChart("Throughput over time", "seconds", unit, rates),
                     NO_HEADINGS,
                     NO_ROWS));
