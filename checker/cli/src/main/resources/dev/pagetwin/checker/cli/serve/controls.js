@@ -173,6 +173,7 @@ function showMode() {
   const insertion = at === 0 ? "Insert at the start" : `Insert ${insertsBefore() ? "before" : "after"} line ${at}`;
   byId("h-next").textContent = changing ? `Change line ${at}. Escape cancels` : insertion;
   next.hidden = changing !== null;
+  markStaleOffers();
 }
 
 // ---- edits
@@ -327,6 +328,8 @@ async function watchDesign() {
 
 const offersAddress = () => address("next", listed, {at: insertionPoint(), page: current.page});
 
+const markStaleOffers = () => next.classList.toggle("stale", offeredFor !== offersAddress());
+
 async function fetchOffers() {
   const url = offersAddress();
   const html = hasRun() ? await requestText(url) : "";
@@ -336,6 +339,7 @@ async function fetchOffers() {
   next.innerHTML = html;
   next.scrollTop = 0;
   offeredFor = url;
+  markStaleOffers();
   if (html) showPages(next.querySelector("template").content.children);
   filter();
   if (focused) {
@@ -501,6 +505,7 @@ document.addEventListener("paste", event => {
 }, {capture: true});
 menu.addEventListener("change", () => {
   current.page = menu.value;
+  markStaleOffers();
   writeAddress();
   catchUp();
 });

@@ -363,6 +363,17 @@ class ServeInBrowserTest {
         assertThat(lines()).hasSize(RUN.size() - 1).doesNotContain("stg tag=7");
     }
 
+    @Test
+    void offersForAnotherLineAreDimmedUntilTheAnswerComes() throws Exception {
+        String opacity = "getComputedStyle(document.getElementById('next')).opacity";
+        openSteps(List.of("mmap", "fault"));
+        holdAnswers();
+        browser.click("#line-1 .pick");
+        browser.await(opacity + " < 1");
+        stopHolding();
+        assertThat(browser.eval(opacity).getAsString()).isEqualTo("1");
+    }
+
     /** The setting goes to the top, and so gives each line another number. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
