@@ -95,5 +95,10 @@ class LastStepClassesTest {
         assertThat(lines.getFirst()).isEqualTo("step 4 ran " + IMPL + "bulk/ZapRuns.java (edited)");
         assertThat(lines.get(1)).startsWith("it also ran Bulk, ");
         assertThat(String.join(" ", lines)).doesNotContain("ForkRuns");
+
+        Files.writeString(bulk.resolve("ZapRuns.java"), "as committed");
+        assertThat(String.join(" ", lines(Designs.reference(), BULK_MUNMAP, checkout)))
+                .as("an earlier step may have run it")
+                .containsSubsequence("edited, but not run by step 4:", IMPL + "bulk/ForkRuns.java", "step 4 ran ");
     }
 }

@@ -25,6 +25,7 @@ public final class LastStepClasses {
     /** The code of the operations and of the designs, as opposed to the data structures below it. */
     private static final Pattern LOGIC = Pattern.compile("dev\\.pagetwin\\.impl\\.(path|bulk|arch)\\.");
 
+    private static final int FILES_NAMED = 3;
     private static final Duration GIT_LIMIT = Duration.ofSeconds(10);
 
     private LastStepClasses() {}
@@ -34,7 +35,10 @@ public final class LastStepClasses {
         return lines(cex, design, root == null ? null : Path.of(root));
     }
 
-    /** Each class that is edited in {@code checkout} gets a line with its file. If there is none, the first does. */
+    /**
+     * Each class that is edited in {@code checkout} gets a line with its file. If there is none, the first does, after
+     * the other edited files: an earlier step may have done the harm.
+     */
     public static List<String> lines(Counterexample cex, Design design, @Nullable Path checkout) {
         List<String> classes = new ArrayList<>(DesignClasses.lookUp()
                 .map(loader ->
@@ -50,6 +54,13 @@ public final class LastStepClasses {
                 .filter(name -> editedFiles.contains(fileOf(name)))
                 .toList();
         List<String> lines = new ArrayList<>();
+        if (edited.isEmpty()) {
+            editedFiles.stream()
+                    .sorted()
+                    .limit(FILES_NAMED)
+                    .forEach(file ->
+                            lines.add("edited, but not run by step " + cex.ops().size() + ": " + file));
+        }
         for (String name : edited.isEmpty() ? List.of(classes.getFirst()) : edited) {
             lines.add("step " + cex.ops().size() + " ran " + fileOf(name) + (edited.isEmpty() ? "" : " (edited)"));
             classes.remove(name);
