@@ -66,6 +66,8 @@ public final class Main {
                 return reportError(root, err, new BadInput(problem));
             }
             int code = parser.execute(args);
+            // With 2>&1, the two buffers would else cut each other's lines.
+            out.flush();
             List<String> writeErrors = root.outputErrors();
             writeErrors.stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
             // A write error overrides even a pass, but not BISECT_SKIP, which tells git bisect to skip the commit.

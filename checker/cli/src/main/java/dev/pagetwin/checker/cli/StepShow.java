@@ -99,7 +99,7 @@ public final class StepShow {
         command.rejectOptions(/* mode= */ "in show, since the file says how it was judged", "--strict");
         Design design = DesignTarget.designToRun(file.counterexample(), selected);
         String replayCommand = ReplayCommands.forCexFile(file.counterexample(), design, replayArgument);
-        new CexShow(file, design).show(replayCommand);
+        new CexShow(file, design).show(replayCommand, /* notes= */ List.of());
     }
 
     /** A divergence is shown with all its steps, not shrunk. */
@@ -116,8 +116,10 @@ public final class StepShow {
                                 design, compare, /* bug= */ null, diverged.bounds(), diverged.run())
                         .withSource("hand-written steps");
                 String replayCommand = ReplayCommands.forStepsFile(cex, design, replayArgument);
-                new CexShow(new CexFile(input.name(), /* text= */ "", cex), design).show(replayCommand);
+                List<String> notes = diverged.notesOn(input.name());
+                new CexShow(new CexFile(input.name(), /* text= */ "", cex), design).show(replayCommand, notes);
                 if (!json) {
+                    notes.forEach(this::printComment);
                     printComment(FailureResults.resultWithoutFile(cex).text());
                 }
             }
@@ -137,7 +139,7 @@ public final class StepShow {
                 ? "No failure in " + Phrases.count(agreed.run().ops().size(), "step") + " of " + design.name()
                 : reasons.getFirst().text();
         if (writesFiles()) {
-            writeFiles(fileName, title, agreed.bounds(), design, compare, agreed.run());
+            writeFiles(fileName, title, agreed, design, compare);
         } else if (!command.isQuiet()) {
             command.print(agreed.taken().transcript().lines().toList());
         }
@@ -150,7 +152,10 @@ public final class StepShow {
         }
     }
 
-    private void writeFiles(String source, String title, Bounds bounds, Design design, Compare compare, Run run) {
+    private void writeFiles(
+            String source, String title, StepFileOutcome.Agreed agreed, Design design, Compare compare) {
+        Bounds bounds = agreed.bounds();
+        Run run = agreed.run();
         if (run.ops().size() > ServedModel.maxSteps(bounds)) {
             throw new BadInput(source + ": found " + run.ops().size() + " steps, expected at most "
                     + ServedModel.maxSteps(bounds) + " for --html or --itf on a machine of this size");
@@ -160,7 +165,13 @@ public final class StepShow {
                 html,
                 () -> CexPage.ofPassing(title, /* preset= */ "by-hand", recording, design)
                         .html());
-        writeIfRequested(itf, () -> Json.text(Itf.of(source, title, recording)) + "\n");
+        writeIfRequested(
+                itf,
+                () -> Json.text(Itf.of(
+                                source,
+                                title,
+                                /* hasWrongClaim= */ agreed.result().isNewFailure(),
+                                recording)) + "\n");
     }
 
     private void printComment(String text) {
@@ -196,7 +207,7 @@ public final class StepShow {
             this.design = design;
         }
 
-        void show(String replayCommand) {
+        void show(String replayCommand, List<String> notes) {
             if (itf != null) {
                 CexFiles.rejectIfProblem(file, ReplayCost.errorIfTooLargeToExport(cex));
             }
@@ -205,6 +216,7 @@ public final class StepShow {
             writeIfRequested(
                     html,
                     () -> CexPage.ofFailure(replayed, recording, design, replayCommand)
+                            .withAdvice(notes)
                             .html());
             writeIfRequested(itf, () -> Json.text(Itf.of(cex, withAllStates(recording))) + "\n");
             if (json) {

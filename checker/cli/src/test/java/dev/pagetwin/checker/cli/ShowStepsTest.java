@@ -2,11 +2,15 @@ package dev.pagetwin.checker.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.cli.options.Interrupt;
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import java.io.BufferedWriter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -61,6 +65,53 @@ class ShowStepsTest {
         assertThat(CliRun.of("show", EXAMPLE, "--design", "adi").words()).contains("breaks NoLeakedTagStorage");
         assertThat(CliRun.of("show", EXAMPLE, "--design", "adi", "--json").out())
                 .contains("hand-written steps");
+    }
+
+    @Test
+    void saysThatTheLastStepsAreTheCleanup() throws IOException {
+        String text = Files.readString(EXAMPLE).replaceFirst("(?s)\nswapoff\n.*", "\n");
+        Path steps = Files.writeString(directory.resolve("swapped.steps"), text);
+        Path html = directory.resolve("a.html");
+
+        assertThat(CliRun.of("show", steps, "--design", "adi", "--html", html).words())
+                .contains("fail in the cleanup");
+        assertThat(html).content().contains("fail in the cleanup");
+    }
+
+    @Test
+    void theTraceOfAWrongClaimIsAViolation() throws IOException {
+        Path steps = Files.writeString(
+                directory.resolve("wrong.steps"), Files.readString(EXAMPLE).replace("= 7", "= 5"));
+        Path itf = directory.resolve("a.itf.json");
+
+        CliRun.of("show", steps, "--itf", itf);
+
+        assertThat(itf).content().containsPattern("\"status\": ?\"violation\"");
+    }
+
+    @Test
+    void replayNamesTheStepFileThatFails() {
+        assertThat(CliRun.of("replay", EXAMPLE, "--design", "adi", "--out", directory)
+                        .out())
+                .startsWith(EXAMPLE + ":");
+    }
+
+    @Test
+    void errorsFollowAllOtherOutputIfBothGoToOneFile() throws IOException {
+        Path bad = Files.writeString(directory.resolve("bad.steps"), "frobnicate\n");
+        StringWriter both = new StringWriter();
+        PrintWriter err = new PrintWriter(both);
+
+        CliRun.exitCode(
+                new PrintWriter(new BufferedWriter(both)),
+                err,
+                new Interrupt(err),
+                "replay",
+                EXAMPLE.toString(),
+                bad.toString(),
+                "--progress=none");
+
+        assertThat(both.toString().lines()).last().asString().startsWith("pagetwin: " + bad);
     }
 
     @Test

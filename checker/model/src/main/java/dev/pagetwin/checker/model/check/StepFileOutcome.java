@@ -33,7 +33,14 @@ public sealed interface StepFileOutcome {
     record Skipped(TestResult result) implements StepFileOutcome {}
 
     /** The design has left the specification at the last step of {@code run}. */
-    record Diverged(Bounds bounds, Run run, LineResults lines, boolean inCleanup) implements StepFileOutcome {}
+    record Diverged(Bounds bounds, Run run, LineResults lines, boolean inCleanup) implements StepFileOutcome {
+        /** Says why a report has steps that the file lacks. */
+        public List<String> notesOn(String name) {
+            return inCleanup
+                    ? List.of("The steps of " + name + " fail in " + FailureResults.CLEANUP_EXPLANATION)
+                    : List.of();
+        }
+    }
 
     /**
      * The design has agreed, so the file's lines decide. {@code run} ends at the first wrong result, without the

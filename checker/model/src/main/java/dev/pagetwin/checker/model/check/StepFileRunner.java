@@ -130,15 +130,15 @@ public final class StepFileRunner {
 
     private TestResult shrinkAndWrite(String name, StepFileOutcome.Diverged diverged) {
         Run failed = diverged.run();
-        List<String> notes = diverged.inCleanup()
-                ? Wrap.words("", "The steps of " + name + " fail in " + FailureResults.CLEANUP_EXPLANATION)
-                : List.of();
+        List<String> notes = diverged.notesOn(name).stream()
+                .flatMap(note -> Wrap.words("", note).stream())
+                .toList();
         Preset preset = Preset.withAllOperations(
                 /* name= */ String.valueOf(Path.of(name).getFileName()), /* description= */ name, diverged.bounds());
         Counterexample cex = new RandomFailureShrinker(context.seed(), context.stop())
                 .shrinkWithSameOperationKinds(
                         design, compare, new RandomSearch.FailingRun(preset, failed.ops(), failed.failure()))
                 .withSource("hand-written steps");
-        return FailureResults.fileWriter(context).write(cex, design, notes);
+        return FailureResults.fileWriter(context).write(cex, design, notes).withName(name);
     }
 }

@@ -56,11 +56,12 @@ public final class Itf {
     private Itf() {}
 
     public static Record of(Counterexample cex, RecordedRun recording) {
-        return of(cex.id() + ".cex", cex.title(), recording);
+        return of(cex.id() + ".cex", cex.title(), /* hasWrongClaim= */ false, recording);
     }
 
-    public static Record of(String source, String title, RecordedRun recording) {
-        String status = recording.divergence() == null ? "ok" : "violation";
+    /** @param hasWrongClaim whether a step file names another result than both sides give */
+    public static Record of(String source, String title, boolean hasWrongClaim, RecordedRun recording) {
+        String status = recording.divergence() == null && !hasWrongClaim ? "ok" : "violation";
         int checked = recording.stepsIn(RecordedStep.Phase.CHECKED).size();
         return new Trace(
                 new TraceMeta("ITF", FORMAT, source, status, title),
