@@ -51,6 +51,15 @@ final class DeviceHoldings implements Devices {
     void releaseIfNothingIsMapped() {
         if (!view.hasAnyMapping()) {
             releaseAll();
+            requireFreeCma();
+        }
+    }
+
+    /** Frames that are never offered again are a leak that {@code inUse()} does not count. */
+    private void requireFreeCma() {
+        if (config.cmaFrames() > 0 && manager.inUse().orElse(0) == 0) {
+            Reason refusal = refusalOf(() -> manager.cmaRelease(manager.cmaAlloc(config.cmaFrames())));
+            expect(/* expected= */ null, refusal, "cmaAlloc of all CMA, once nothing is in use");
         }
     }
 

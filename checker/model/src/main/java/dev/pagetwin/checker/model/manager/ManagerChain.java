@@ -5,10 +5,12 @@ import dev.pagetwin.checker.memory.Chain;
 import dev.pagetwin.checker.memory.Chains;
 import dev.pagetwin.checker.memory.Devices;
 import dev.pagetwin.checker.memory.MemoryCall;
+import dev.pagetwin.checker.memory.MemoryCall.Exit;
 import dev.pagetwin.checker.memory.MemoryCall.Fork;
 import dev.pagetwin.checker.memory.MemoryCall.Load;
 import dev.pagetwin.checker.memory.MemoryCall.Mmap;
 import dev.pagetwin.checker.memory.MemoryCall.Mremap;
+import dev.pagetwin.checker.memory.MemoryCall.Munmap;
 import dev.pagetwin.checker.memory.MemoryCall.PageOut;
 import dev.pagetwin.checker.memory.MemoryCall.Pointer;
 import dev.pagetwin.checker.memory.MemoryCall.Range;
@@ -17,9 +19,11 @@ import dev.pagetwin.checker.memory.MemoryJudge;
 import dev.pagetwin.checker.memory.MemoryMismatch;
 import dev.pagetwin.checker.memory.MemoryTally;
 import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.ExtendedMemory.MapFlag;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -62,7 +66,27 @@ public record ManagerChain(ManagerMachine machine, Chain chain) {
                         .forEach(reader -> calls.add(new Load(new Pointer(reader, pageOf[reader], 0))));
             }
         }
+        calls.addAll(moveOfAScatteredMapping());
         return _ -> calls;
+    }
+
+    /** Where swap is small, this fills the file behind all shared mappings. The last one then lies in several gaps. */
+    private static List<MemoryCall> moveOfAScatteredMapping() {
+        List<MemoryCall> calls = new ArrayList<>(List.of(new Exit(1), new Exit(2)));
+        IntStream.range(0, 40).forEach(page -> calls.add(sharedMapping(new Range(0, page, 1))));
+        IntStream.of(1, 3, 4, 6).forEach(page -> calls.add(new Munmap(new Range(0, page, 1))));
+        Range scattered = new Range(0, 44, 4);
+        int to = 52;
+        calls.add(sharedMapping(scattered));
+        IntStream.range(0, scattered.pages())
+                .forEach(i -> calls.add(new Store(new Pointer(0, scattered.page() + i, 0), /* value= */ 1 + i)));
+        calls.add(new Mremap(scattered, to, scattered.pages()));
+        IntStream.range(0, scattered.pages()).forEach(i -> calls.add(new Load(new Pointer(0, to + i, 0))));
+        return calls;
+    }
+
+    private static Mmap sharedMapping(Range range) {
+        return new Mmap(range, Prot.RW, /* tagged= */ false, Set.of(MapFlag.SHARED));
     }
 
     public @Nullable MemoryMismatch findFailure(CallTimer timer) {

@@ -82,6 +82,18 @@ class BulkSeededBugsTest {
                 .satisfies(report -> assertThat(report.lines()).hasSizeLessThanOrEqualTo(10));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            manager/SystemCalls | Ids.vpn(to + done), pagesOfVma | Ids.vpn(to - done), pagesOfVma | mremap(
+            manager/Cma | available.add(head, pagesInCma); | '' | cmaAlloc
+            """)
+    void aChainShowsTheRareBugOfTheManager(String sourceFile, String correct, String wrong, String finding)
+            throws Exception {
+        assertThat(withBug(sourceFile, correct, wrong, "reportOfManager"))
+                .asString()
+                .contains(finding);
+    }
+
     private Object withBug(String sourceFile, String correct, String wrong, String method) throws Exception {
         try (SeededBulkLoader loader = SeededBulkLoader.compile(directory, sourceFile, correct, wrong)) {
             return loader.loadClass(WithBug.class.getName()).getMethod(method).invoke(null);
