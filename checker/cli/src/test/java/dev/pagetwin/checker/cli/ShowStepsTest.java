@@ -99,11 +99,11 @@ class ShowStepsTest {
     @Test
     void errorsFollowAllOtherOutputIfBothGoToOneFile() throws IOException {
         Path bad = Files.writeString(directory.resolve("bad.steps"), "frobnicate\n");
-        StringWriter both = new StringWriter();
-        PrintWriter err = new PrintWriter(both);
+        StringWriter combined = new StringWriter();
+        PrintWriter err = new PrintWriter(combined);
 
         CliRun.exitCode(
-                new PrintWriter(new BufferedWriter(both)),
+                new PrintWriter(new BufferedWriter(combined)),
                 err,
                 new Interrupt(err),
                 "replay",
@@ -111,7 +111,7 @@ class ShowStepsTest {
                 bad.toString(),
                 "--progress=none");
 
-        assertThat(both.toString().lines()).last().asString().startsWith("pagetwin: " + bad);
+        assertThat(combined.toString().lines()).last().asString().startsWith("pagetwin: " + bad);
     }
 
     @Test
