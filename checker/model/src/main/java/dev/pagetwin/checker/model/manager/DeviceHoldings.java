@@ -39,6 +39,7 @@ final class DeviceHoldings implements Devices {
     private final int cmaStart;
     private final List<HeldPin> pins = new ArrayList<>();
     private final List<Buffer> buffers = new ArrayList<>();
+    private boolean hasPinnedCma;
 
     DeviceHoldings(Manager manager, Config config) {
         this.manager = manager;
@@ -55,9 +56,9 @@ final class DeviceHoldings implements Devices {
         }
     }
 
-    /** Frames that are never offered again are a leak that {@code inUse()} does not count. */
+    /** Frames that still count as pinned are a leak that {@code inUse()} does not count. */
     private void requireFreeCma() {
-        if (config.cmaFrames() > 0 && manager.inUse().orElse(0) == 0) {
+        if (hasPinnedCma && manager.inUse().orElse(0) == 0) {
             Reason refusal = refusalOf(() -> manager.cmaRelease(manager.cmaAlloc(config.cmaFrames())));
             expect(/* expected= */ null, refusal, "cmaAlloc of all CMA, once nothing is in use");
         }
@@ -108,6 +109,7 @@ final class DeviceHoldings implements Devices {
             int frame = view.frameOf(pid, page);
             require(!longTerm || frame < cmaStart, "a long-term pin has frame " + frame + ", in CMA or tag storage");
             pins.add(new HeldPin(pid, page, frame));
+            hasPinnedCma |= frame >= cmaStart && frame < config.frames();
         }
     }
 
