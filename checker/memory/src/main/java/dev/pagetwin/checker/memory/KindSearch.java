@@ -136,7 +136,8 @@ public final class KindSearch {
                         .filter(kind -> kind.finding.repeats() && kind.isAvoidedIn(chains, isThorough))
                         .map(kind -> kind.finding.diagnosis.trigger())
                         .toList());
-        while (unjudged.size() > 1) {
+        // The first chain is judged at once, so that a plain bug is on the screen early.
+        while (unjudged.size() > (chains == 1 ? 0 : 1)) {
             judge(unjudged.remove());
         }
     }

@@ -45,9 +45,9 @@ class KindSearchTest {
             throw new SetupException("the runner does not start");
         });
 
-        search.test(TAG_IN_A_CHILD);
-
-        assertThatThrownBy(search::finish).isInstanceOf(SetupException.class).hasMessage("the runner does not start");
+        assertThatThrownBy(() -> search.test(TAG_IN_A_CHILD))
+                .isInstanceOf(SetupException.class)
+                .hasMessage("the runner does not start");
     }
 
     private static List<Answer> withOldTagsInAChild(List<MemoryCall> calls) {

@@ -42,7 +42,7 @@ import net.jqwik.api.sessions.JqwikSession;
 
 /** One run of {@code pagetwin memory}. */
 public final class RunnerCheck {
-    /** Twenty of each turn. Under an emulator they take seconds, and in a booted kernel a minute or so. */
+    /** Twenty of each turn. Under an emulator or in a booted kernel they take a minute or so. */
     private static final int CHAINS = 320;
 
     /** A baseline must also have the rare kinds that another seed may meet. */
