@@ -31,11 +31,15 @@ final class RunnerProcess implements AutoCloseable {
     /** A boot under an emulator, on a busy machine. */
     static final Duration START = Duration.ofMinutes(1);
 
-    /** A process group of its own lets even the orphans be killed. A second group does so if pagetwin is killed. */
+    /**
+     * A process group of its own lets even the orphans be killed. A second group does so if pagetwin is killed. Under
+     * job control, bash would report a quick end as if the runner had said it.
+     */
     private static final String WRAPPER = """
-            ulimit -c 0; set -m
-            "$@" & runner=$!
-            { while kill -0 $$ && kill -0 $PPID; do sleep 1; done; kill -9 -- -$runner; } <&- >&- 2>&- & set +m
+            ulimit -c 0; exec 3>&2 2>/dev/null; set -m
+            "$@" 2>&3 3>&- & runner=$!
+            { while kill -0 $$ && kill -0 $PPID; do sleep 1; done; kill -9 -- -$runner; } <&- >&- 2>&- 3>&- & set +m
+            exec 2>&3 3>&-
             trap 'kill -9 -- -$runner -$! 2>/dev/null' EXIT
             disown $!; wait $runner""";
 
