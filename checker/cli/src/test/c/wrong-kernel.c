@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * Linked with --wrap=syscall, this stands between a program and Linux, as an emulator would. Each
- * bit of BUGS adds a bug. It also aborts at a call that would be unsafe on a laptop.
+ * Linked with --wrap for syscall and kill, this stands between a program and Linux, as an emulator
+ * would. Each bit of BUGS adds a bug. It also aborts at a call that would be unsafe on a laptop.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -24,7 +24,9 @@ enum bug {
 	HANGS,
 	ONLY_IN_DRIVER,
 	NO_GROWTH_AT_32_GIB,
-	LACKS_COLD
+	LACKS_COLD,
+	EXITS_AT_A_SIGNAL,
+	CRASHES_AT_SHARED
 };
 #define has(bug) (BUGS >> (bug) & 1)
 
@@ -56,6 +58,13 @@ static long wrong_madvise(long start, long length, int advice)
 	return hides && advice == MADV_DONTNEED && result && errno == ENOMEM ? 0 : result;
 }
 
+int __wrap_kill(int pid, int signal)
+{
+	if (has(EXITS_AT_A_SIGNAL))
+		_exit(128 + signal);
+	return __real_syscall(SYS_kill, pid, signal);
+}
+
 long __wrap_syscall(long number, long a, long b, long c, long d, long e, long f)
 {
 	long page = sysconf(_SC_PAGESIZE);
@@ -70,6 +79,8 @@ long __wrap_syscall(long number, long a, long b, long c, long d, long e, long f)
 		return fail(EINVAL);
 	if (has(ROUNDS_DOWN) && number == SYS_munmap && b % page == 1 && !(a % page) && --b == 0)
 		return 0;
+	if (has(CRASHES_AT_SHARED) && number == SYS_mmap && d & MAP_SHARED)
+		abort();
 	if (has(COPIES_SHARED) && number == SYS_mmap && d & MAP_SHARED)
 		d ^= MAP_SHARED | MAP_PRIVATE;
 	if (has(NO_GROWTH_AT_32_GIB) && number == SYS_mremap && c > b && a >> 30 == 32)

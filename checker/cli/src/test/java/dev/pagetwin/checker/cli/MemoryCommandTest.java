@@ -45,7 +45,9 @@ class MemoryCommandTest {
         HANGS,
         ONLY_IN_DRIVER,
         NO_GROWTH_AT_32_GIB,
-        LACKS_COLD
+        LACKS_COLD,
+        EXITS_AT_A_SIGNAL,
+        CRASHES_AT_SHARED
     }
 
     @TempDir
@@ -53,7 +55,7 @@ class MemoryCommandTest {
 
     private static String compilerWith(Bug... bugs) {
         int bits = Stream.of(bugs).mapToInt(bug -> 1 << bug.ordinal()).sum();
-        return "cc -Wl,--wrap=syscall -DBUGS=" + bits + " " + WRONG_KERNEL;
+        return "cc -Wl,--wrap=syscall,--wrap=kill -DBUGS=" + bits + " " + WRONG_KERNEL;
     }
 
     private CliRun run(String compiler, Object... more) {
@@ -193,6 +195,39 @@ class MemoryCommandTest {
         assertThat(code.get()).isEqualTo(ExitCode.INCONCLUSIVE);
         assertThat(out.toString()).contains("interrupted");
         assertGone(pids);
+    }
+
+    @Test
+    void aRunnerNeedsNoneOfAWorkersShortcuts() {
+        assertThat(run(compilerWith(Bug.EXITS_AT_A_SIGNAL), "--steps", 40_000).code())
+                .isEqualTo(ExitCode.PASS);
+        assertThat(kindsOf(run(compilerWith(Bug.CRASHES_AT_SHARED), "--steps", 40_000)))
+                .containsExactly("mmap: crash (MAP_SHARED)");
+    }
+
+    @Test
+    void aRunnerThatPassesIsStartedOnce() throws IOException {
+        Path starts = temp.resolve("starts");
+
+        CliRun run = run("cc", "--steps", 40_000, "--", script("echo $1 >>" + starts + "; exec \"$@\""));
+
+        assertThat(run.code()).isEqualTo(ExitCode.PASS);
+        assertThat(Files.readAllLines(starts)).hasSize(1);
+    }
+
+    @Test
+    void aRunnerThatRefusesASecondDriverFindsTheSame() throws IOException {
+        Path starts = temp.resolve("starts");
+        Path runner = script("echo $1 >>" + starts + "; mkdir $1.lock && exec \"$@\"");
+        String compiler = compilerWith(Bug.HIDES_HOLE, Bug.MOVE_LOSES_PAGE);
+
+        CliRun alone = run(compiler, "--steps", 40_000, "--", runner);
+
+        assertThat(Files.readAllLines(starts))
+                .filteredOn(program -> program.endsWith("driver"))
+                .hasSize(3);
+        assertThat(alone.code()).isEqualTo(ExitCode.FAIL);
+        assertThat(alone.out()).isEqualTo(run(compiler, "--steps", 40_000).out());
     }
 
     @Test

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * What a kernel has done wrong at the last of some calls, and which calls may be to blame.
@@ -19,7 +20,9 @@ record Diagnosis(MemoryMismatch failure, String symptom, List<Trigger> suspects,
     static final String CRASH = "crash";
     static final String HANG = "hang";
     static final String WRONG_TAG = "wrong tag";
+    static final String NO_TAG_CHECK = "no tag check";
 
+    private static final String WRONG_BYTE = "wrong byte";
     private static final String NOT_MAPPED = "page is not mapped";
     private static final String MAPPED = "page is mapped";
     private static final String REFUSED = "access is refused";
@@ -31,6 +34,17 @@ record Diagnosis(MemoryMismatch failure, String symptom, List<Trigger> suspects,
     private static final Answer UNMAPPED = new Answer.Failure("SEGV_MAPERR");
     private static final Answer PROTECTED = new Answer.Failure("SEGV_ACCERR");
     private static final Answer TAG_CHECK = new Answer.Failure("SEGV_MTESERR");
+
+    /** Returns null if the answers are right. */
+    static @Nullable Diagnosis of(
+            List<MemoryCall> calls, List<Answer> answers, MemoryTraits traits, MemoryTally tally) {
+        try {
+            MemoryJudge.judge(calls, answers, traits, tally);
+            return null;
+        } catch (MemoryMismatch failure) {
+            return of(failure, traits);
+        }
+    }
 
     static Diagnosis of(MemoryMismatch failure, MemoryTraits traits) {
         List<MemoryCall> calls = failure.calls();
@@ -95,9 +109,18 @@ record Diagnosis(MemoryMismatch failure, String symptom, List<Trigger> suspects,
             return found.equals(TAG_CHECK) ? "wrong si_code" : NOT_REFUSED;
         }
         if (allowed.equals(List.of(TAG_CHECK))) {
-            return "no tag check";
+            return NO_TAG_CHECK;
         }
-        return found.equals(TAG_CHECK) || access.unit() == MemoryCall.Unit.TAG ? WRONG_TAG : "wrong byte";
+        return found.equals(TAG_CHECK) || access.unit() == MemoryCall.Unit.TAG ? WRONG_TAG : WRONG_BYTE;
+    }
+
+    /** What a page holds wrongly, if that can explain the symptom. */
+    MemoryCall.@Nullable Unit wrongUnit() {
+        return switch (symptom) {
+            case WRONG_TAG, NO_TAG_CHECK -> MemoryCall.Unit.TAG;
+            case WRONG_BYTE -> MemoryCall.Unit.BYTE;
+            default -> null;
+        };
     }
 
     boolean isSilence() {

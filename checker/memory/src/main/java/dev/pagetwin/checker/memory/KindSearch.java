@@ -1,18 +1,13 @@
 package dev.pagetwin.checker.memory;
 
-import dev.pagetwin.spec.memory.Memory;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -30,22 +25,20 @@ public final class KindSearch {
     /** A kind is frequent after so many failures. */
     private static final int FREQUENT = 8;
 
+    /** Fewer will do for a call that fails by itself. Nothing can hide behind it, since the chain ends there. */
+    private static final int FREQUENT_AT_ONCE = 3;
+
     /** One chain in so many has the frequent kinds' calls. Neither number has a factor in common with the turns. */
     private static final int EXPOSED = 7;
 
     /** After a crash or a hang the runner starts again, which is slow. */
     private static final int EXPOSED_TO_SILENCE = 97;
 
-    /** A real kernel's frames and slots differ from run to run. */
-    private static final int REPEATS = 3;
+    /** Attempts that wait for the kernel. A short one after a long one would else leave it idle. */
+    private static final int AHEAD = 12;
 
-    /** More calls are left by a failure that does not always repeat, and a look after each would take minutes. */
-    private static final int FEW_CALLS = 32;
-
-    /** Shrinking makes so many calls, and so many times the failure's. Only one that seldom repeats needs more. */
-    private static final long SHRINK_CALLS = 20_000;
-
-    private static final long SHRINK_CHAINS = 30;
+    /** One of each turn. */
+    private static final int PLAIN_CHAINS = 16;
 
     /** What the chains run on. */
     public interface Kernel {
@@ -56,12 +49,31 @@ public final class KindSearch {
         List<Answer> answersTo(List<MemoryCall> calls, Purpose purpose);
     }
 
-    /** Why calls are made. The search waits longest for an answer. */
+    /** Why calls are made. */
     public enum Purpose {
+        /** Without the shortcuts of {@link #SEARCH}, which might hide a bug. */
+        PLAIN_SEARCH,
         SEARCH,
+        /** As the C file would. */
         REPEAT,
-        /** The only one for which a process may be used again. */
-        SHRINK
+        /** A process may be used again, and a silence may stand at an earlier call than its own. */
+        SHRINK,
+        SHRINK_A_SILENCE
+    }
+
+    /** A kernel, and the attempts that wait for it. */
+    private static final class Lane {
+        private final Kernel kernel;
+        private CompletableFuture<List<Answer>> last = CompletableFuture.completedFuture(List.of());
+
+        Lane(Kernel kernel) {
+            this.kernel = kernel;
+        }
+
+        CompletableFuture<List<Answer>> send(List<MemoryCall> calls, Purpose purpose) {
+            last = last.thenApplyAsync(_ -> kernel.answersTo(calls, purpose), Thread::startVirtualThread);
+            return last;
+        }
     }
 
     private static final class Kind {
@@ -78,9 +90,10 @@ public final class KindSearch {
         }
 
         boolean isAvoidedIn(int chain, boolean isThorough) {
+            int frequent = finding.diagnosis.blamesLastCall() ? FREQUENT_AT_ONCE : FREQUENT;
             return finding.diagnosis.isSilence()
                     ? chain % EXPOSED_TO_SILENCE != 0
-                    : failures >= FREQUENT && (chain % EXPOSED == 0) == isThorough;
+                    : failures >= frequent && (chain % EXPOSED == 0) == isThorough;
         }
     }
 
@@ -94,7 +107,9 @@ public final class KindSearch {
     private final MemoryTally tally = new MemoryTally();
     private final List<Kind> kinds = new ArrayList<>();
     private final Queue<Attempt> unjudged = new ArrayDeque<>();
-    private CompletableFuture<List<Answer>> lastAnswers = CompletableFuture.completedFuture(List.of());
+    private final Lane first;
+    private List<Lane> lanes;
+    private int attempts;
     private int chains;
 
     /**
@@ -106,6 +121,18 @@ public final class KindSearch {
         this.kernel = kernel;
         this.traits = traits;
         this.listener = listener;
+        first = new Lane(kernel);
+        lanes = List.of(first);
+    }
+
+    /** Further instances of the kernel run the chains from now on, also while the first one is used for shrinking. */
+    public void handOverTo(List<? extends Kernel> spares) {
+        lanes = spares.stream().map(Lane::new).toList();
+    }
+
+    /** Counts a chain only once it is judged. */
+    public int chains() {
+        return chains - unjudged.size();
     }
 
     public MemoryTally tally() {
@@ -127,61 +154,54 @@ public final class KindSearch {
         kinds.removeIf(kind -> kind.finding == finding);
     }
 
-    /** The last attempt is left running, so that the kernel works while the caller draws the next chain. */
+    /** The last attempts are left running, so that the kernel works while the caller draws the next chain. */
     public void test(Chain chain) {
         chains++;
-        send(
-                chain,
-                kinds.stream()
-                        .filter(kind -> kind.finding.repeats() && kind.isAvoidedIn(chains, isThorough))
-                        .map(kind -> kind.finding.diagnosis.trigger())
-                        .toList());
+        List<Trigger> avoided = kinds.stream()
+                .filter(kind -> kind.finding.repeats() && kind.isAvoidedIn(chains, isThorough))
+                .map(kind -> kind.finding.diagnosis.trigger())
+                .toList();
+        send(chain, avoided, callsOf(chain, avoided));
         // The first chain is judged at once, so that a plain bug is on the screen early.
-        while (unjudged.size() > (chains == 1 ? 0 : 1)) {
-            judge(unjudged.remove());
+        while (unjudged.size() > Math.min(chains - 1, AHEAD)) {
+            judgeNext();
         }
     }
 
     /** Judges what {@link #test} has left running. */
     public void finish() {
         while (!unjudged.isEmpty()) {
-            judge(unjudged.remove());
+            judgeNext();
         }
     }
 
-    private void send(Chain chain, List<Trigger> avoided) {
-        List<MemoryCall> calls = kernel.possible(chain.callsFor(traits.avoiding(avoided)));
-        lastAnswers = lastAnswers.thenApplyAsync(_ -> kernel.answersTo(calls, Purpose.SEARCH));
-        unjudged.add(new Attempt(chain, avoided, calls, lastAnswers));
+    private List<MemoryCall> callsOf(Chain chain, List<Trigger> avoided) {
+        return kernel.possible(chain.callsFor(traits.avoiding(avoided)));
     }
 
-    private void judge(Attempt attempt) {
-        if (failureOf(attempt.calls, Futures.await(attempt.answers), tally) instanceof Diagnosis failure) {
+    private void send(Chain chain, List<Trigger> avoided, List<MemoryCall> calls) {
+        Lane lane = lanes.get(attempts++ % lanes.size());
+        Purpose purpose = chains <= PLAIN_CHAINS ? Purpose.PLAIN_SEARCH : Purpose.SEARCH;
+        unjudged.add(new Attempt(chain, avoided, calls, lane.send(calls, purpose)));
+    }
+
+    private void judgeNext() {
+        Attempt attempt = unjudged.element();
+        if (Diagnosis.of(attempt.calls, Futures.await(attempt.answers), traits, tally) instanceof Diagnosis failure) {
             Kind kind = explaining(failure) instanceof Kind known ? known : identify(failure);
             kind.failures++;
             Trigger trigger = kind.finding.diagnosis.trigger();
             if (kind.finding.repeats() && !attempt.avoided.contains(trigger)) {
-                send(
-                        attempt.chain,
-                        Stream.concat(attempt.avoided.stream(), Stream.of(trigger))
-                                .toList());
+                List<Trigger> avoided = Stream.concat(attempt.avoided.stream(), Stream.of(trigger))
+                        .toList();
+                List<MemoryCall> calls = callsOf(attempt.chain, avoided);
+                // The draft may not know the state that made a call the trigger, and would then fail as before.
+                if (Collections.indexOfSubList(calls, failure.failure().calls()) != 0) {
+                    send(attempt.chain, avoided, calls);
+                }
             }
         }
-    }
-
-    private @Nullable Diagnosis rerun(List<MemoryCall> chain, Purpose purpose) {
-        Futures.await(lastAnswers);
-        List<MemoryCall> calls = kernel.possible(chain);
-        return failureOf(calls, kernel.answersTo(calls, purpose), new MemoryTally());
-    }
-
-    private @Nullable Diagnosis failureOf(List<MemoryCall> calls, List<Answer> answers, MemoryTally counts) {
-        try {
-            MemoryJudge.judge(calls, answers, traits, counts);
-            return null;
-        } catch (MemoryMismatch failure) {
-            return Diagnosis.of(failure, traits);
-        }
+        unjudged.remove();
     }
 
     private @Nullable Kind explaining(Diagnosis failure) {
@@ -192,13 +212,8 @@ public final class KindSearch {
     }
 
     private Kind identify(Diagnosis failure) {
-        Diagnosis shrunk = repeat(simplest(failure, Purpose.SHRINK));
-        if (shrunk == null && repeat(failure) instanceof Diagnosis again) {
-            // The shorter calls have needed what earlier ones left behind.
-            shrunk = simplest(again, Purpose.REPEAT);
-        }
-        FailureKind finding = new FailureKind(
-                shrunk == null ? failure : withAStoredTag(shrunk), traits, /* repeats= */ shrunk != null);
+        Futures.await(first.last);
+        FailureKind finding = new KindShrinker(kernel, traits, this::isOfAnotherKind).kindOf(failure);
         Kind kind = kinds.stream()
                 .filter(known -> finding.isCaseOf(known.finding))
                 .findFirst()
@@ -209,33 +224,6 @@ public final class KindSearch {
         return kind;
     }
 
-    private @Nullable Diagnosis repeat(Diagnosis failure) {
-        for (int i = 0; i < REPEATS; i++) {
-            if (rerun(failure.failure().calls(), Purpose.REPEAT) instanceof Diagnosis again
-                    && again.symptom().equals(failure.symptom())) {
-                return again;
-            }
-        }
-        return null;
-    }
-
-    /** Where no tag was stored, a wrong one is left from the frame's last use. After a boot, a C file would find 0. */
-    private Diagnosis withAStoredTag(Diagnosis shrunk) {
-        List<MemoryCall> calls = shrunk.failure().calls();
-        boolean storesTags = calls.stream()
-                .anyMatch(call -> call instanceof MemoryCall.Access access
-                        && access.writes()
-                        && access.unit() == MemoryCall.Unit.TAG);
-        return shrunk.symptom().equals(Diagnosis.WRONG_TAG)
-                        && !storesTags
-                        && rerun(CallEdits.taggingBefore(shrunk.suspect(), calls, traits), Purpose.REPEAT)
-                                instanceof Diagnosis tagged
-                        && tagged.symptom().equals(shrunk.symptom())
-                        && tagged.trigger().equals(shrunk.trigger())
-                ? tagged
-                : shrunk;
-    }
-
     private Kind add(FailureKind finding) {
         kinds.removeIf(known -> known.finding.isCaseOf(finding));
         kinds.add(new Kind(finding));
@@ -243,81 +231,8 @@ public final class KindSearch {
         return kinds.getLast();
     }
 
-    /** One bug has many symptoms. The first that can be seen names it. */
-    private Diagnosis simplest(Diagnosis failure, Purpose purpose) {
-        Diagnosis shrunk = shrink(failure, purpose);
-        List<MemoryCall> calls = shrunk.failure().calls();
-        for (int count = 1; count < calls.size() && calls.size() <= FEW_CALLS; count++) {
-            boolean isAmongAccesses =
-                    calls.get(count - 1) instanceof MemoryCall.Access && calls.get(count) instanceof MemoryCall.Access;
-            if ((count == calls.size() - 1 || !isAmongAccesses)
-                    && rerun(CallEdits.lookingAfter(count, calls, traits), purpose) instanceof Diagnosis earlier
-                    && !earlier.isSilence()
-                    && !isOfAnotherKind(earlier, shrunk)) {
-                return shrink(earlier, purpose);
-            }
-        }
-        return shrunk.trigger().hasAdvice() && !shrunk.isSilence() ? inAChild(shrunk, purpose) : shrunk;
-    }
-
-    /** Advice that is ignored also makes pages look alike, but a child shows it plainly. */
-    private Diagnosis inAChild(Diagnosis shrunk, Purpose purpose) {
-        List<MemoryCall> calls = new ArrayList<>(shrunk.failure().calls());
-        if (!(calls.removeLast() instanceof MemoryCall.OnRange last)) {
-            return shrunk;
-        }
-        MemoryCall.Pointer start =
-                new MemoryCall.Pointer(last.caller(), last.range().page(), 0);
-        for (int i = 0; i < last.range().pages(); i++) {
-            calls.add(new MemoryCall.Store(start.plus((long) i * Memory.PAGE), 1));
-        }
-        calls.add(new MemoryCall.Fork(last.caller(), traits.limits().processes() - 1));
-        if (rerun(CallEdits.lookingAfter(calls.size(), calls, traits), purpose) instanceof Diagnosis look) {
-            Diagnosis inChild = shrink(look, purpose);
-            return inChild.trigger().hasAdvice() ? inChild : shrunk;
-        }
-        return shrunk;
-    }
-
-    /** A look may meet a known bug that these calls do not have. */
     private boolean isOfAnotherKind(Diagnosis look, Diagnosis original) {
         return explaining(look) instanceof Kind kind
                 && original.suspects().stream().noneMatch(kind.finding.diagnosis.trigger()::covers);
-    }
-
-    /** Fewer calls could else have more conditions, such as a hole, and no longer explain the longer ones. */
-    private Diagnosis shrink(Diagnosis failure, Purpose purpose) {
-        Map<List<MemoryCall>, Optional<Diagnosis>> tried = new HashMap<>();
-        AtomicReference<Diagnosis> current = new AtomicReference<>(failure);
-        AtomicLong budget = new AtomicLong(
-                SHRINK_CALLS + SHRINK_CHAINS * failure.failure().calls().size());
-        CallShrinker.Replay replay = chain -> {
-            if (budget.get() < 0) {
-                return null;
-            }
-            Diagnosis next = tried.computeIfAbsent(kernel.possible(chain.callsFor(traits)), calls -> {
-                        budget.addAndGet(-calls.size());
-                        return Optional.ofNullable(rerun(calls, purpose));
-                    })
-                    .orElse(null);
-            return next != null && next.symptom().equals(failure.symptom()) && addsNoCondition(next, current.get())
-                    ? next.failure()
-                    : null;
-        };
-        MemoryMismatch shrunk = CallShrinker.shrinkItsCalls(failure.failure(), replay, shorter -> {
-            if (shorter != current.get().failure()) {
-                current.set(Diagnosis.of(shorter, traits));
-            }
-        });
-        return Diagnosis.of(shrunk, traits);
-    }
-
-    private static boolean addsNoCondition(Diagnosis next, Diagnosis current) {
-        boolean isAtOnce = !(next.failure().calls().getLast() instanceof MemoryCall.Access);
-        List<Trigger> earlier = (isAtOnce ? List.of(current.suspects().getLast()) : current.suspects())
-                .stream()
-                        .filter(suspect -> suspect.call().equals(next.trigger().call()))
-                        .toList();
-        return earlier.isEmpty() || earlier.stream().anyMatch(next.trigger()::covers);
     }
 }

@@ -5,14 +5,26 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.memory.Ability;
 import dev.pagetwin.checker.memory.Answer;
 import dev.pagetwin.checker.memory.KindSearch;
+import dev.pagetwin.checker.memory.KindSearch.Purpose;
 import dev.pagetwin.checker.memory.MemoryCall;
 import dev.pagetwin.checker.memory.MemoryCall.Access;
 import dev.pagetwin.checker.memory.MemoryCall.Exit;
 import dev.pagetwin.checker.memory.MemoryCall.Fork;
+import dev.pagetwin.checker.memory.MemoryCall.Ldg;
+import dev.pagetwin.checker.memory.MemoryCall.Load;
+import dev.pagetwin.checker.memory.MemoryCall.Mmap;
 import dev.pagetwin.checker.memory.MemoryCall.Mremap;
+import dev.pagetwin.checker.memory.MemoryCall.Munmap;
 import dev.pagetwin.checker.memory.MemoryCall.OnRange;
+import dev.pagetwin.checker.memory.MemoryCall.Pointer;
 import dev.pagetwin.checker.memory.MemoryCall.Range;
+import dev.pagetwin.checker.memory.MemoryCall.Read;
+import dev.pagetwin.checker.memory.MemoryCall.Stg;
+import dev.pagetwin.checker.memory.MemoryCall.Store;
+import dev.pagetwin.checker.memory.MemoryCall.Unit;
 import dev.pagetwin.checker.memory.MemoryTraits;
+import dev.pagetwin.spec.id.Prot;
+import dev.pagetwin.spec.memory.ExtendedMemory.MapFlag;
 import dev.pagetwin.spec.memory.LinuxErrors.Oddity;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,14 +32,19 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** {@code driver.c} under a runner. After a crash or a hang, the next chain starts the runner again. */
 final class Driver implements KindSearch.Kernel, AutoCloseable {
     /** How often a chain is sent if a console damages it or its answers. */
     private static final int ATTEMPTS = 3;
+
+    /** A write for each answer to more calls than these is slow, above all in a booted kernel. */
+    private static final int FEW_CALLS = 32;
 
     private static final Pattern READY = Pattern.compile("ready \\d{1,18}( \\d{1,9}){4}");
 
@@ -53,7 +70,11 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
     private final Path program;
     private final Stop stop;
     private @Nullable RunnerProcess runner;
-    private boolean hasWorker;
+    private boolean canHaveWorker;
+    private boolean isClosed;
+
+    /** What the driver's worker is for, if it has one. Shrinking leaves traces that a search must not meet. */
+    private @Nullable Purpose worker;
 
     /** @throws SetupException if the runner does not start */
     Driver(List<String> command, Path program, Set<Ability> without, Stop stop) {
@@ -77,6 +98,18 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
             lacks.add(Ability.SWAP);
         }
         traits = MemoryTraits.ofKernel(machine.pages, lacks);
+        canHaveWorker = traits.has(Ability.FORK);
+    }
+
+    /** Starts its own runner, at its first chain. */
+    Driver(Driver original) {
+        command = original.command;
+        program = original.program;
+        stop = original.stop;
+        patience = original.patience;
+        machine = original.machine;
+        traits = original.traits;
+        canHaveWorker = traits.has(Ability.FORK);
     }
 
     private static Started start(List<String> command, Path program, Stop stop) {
@@ -163,19 +196,54 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
 
     /** @throws SetupException if the runner does not start again, or damages the text */
     @Override
-    public synchronized List<Answer> answersTo(List<MemoryCall> calls, KindSearch.Purpose purpose) {
+    public synchronized List<Answer> answersTo(List<MemoryCall> calls, Purpose purpose) {
+        if (isClosed) {
+            // A chain was still waiting when the search ended.
+            throw new CancellationException();
+        }
         if (calls.isEmpty()) {
             return List.of();
         }
-        // Only if each answer is written at once does a silence stand at the right call.
-        int mode = DriverProtocol.EACH_ANSWER_AT_ONCE;
-        if (purpose == KindSearch.Purpose.SHRINK && traits.has(Ability.FORK)) {
-            boolean forks = calls.stream().anyMatch(Fork.class::isInstance);
-            mode |= DriverProtocol.IN_A_WORKER | (forks ? 0 : DriverProtocol.IN_THIS_PROCESS);
-        } else if (hasWorker) {
+        boolean wantsWorker = purpose != Purpose.PLAIN_SEARCH && purpose != Purpose.REPEAT;
+        if (worker != null && worker != purpose) {
             run(List.of(), DriverProtocol.LAST_OF_WORKER, patience.full());
+            worker = null;
         }
-        return purpose == KindSearch.Purpose.SEARCH ? search(calls) : run(calls, mode, patience.whileShrinking());
+        if (worker == null && wantsWorker && canHaveWorker) {
+            canHaveWorker = startWorker();
+            worker = canHaveWorker ? purpose : null;
+        }
+        if (purpose == Purpose.PLAIN_SEARCH || purpose == Purpose.SEARCH) {
+            return search(calls);
+        }
+        int mode = worker == null ? 0 : DriverProtocol.IN_THIS_PROCESS;
+        // Only if each answer is written at once does a silence stand at the right call, and show soon.
+        return purpose == Purpose.SHRINK && calls.size() > FEW_CALLS
+                ? run(calls, mode, patience.forAChain())
+                : run(calls, mode | DriverProtocol.EACH_ANSWER_AT_ONCE, patience.forACall());
+    }
+
+    /**
+     * QEMU translates all code again at a process's first shared mapping, so the worker makes one for its children.
+     * Returns false if that, or the signal that ends a child, is too much for the runner.
+     */
+    private boolean startWorker() {
+        Mmap mmap = new Mmap(new Range(0, machine.pages - 1, 1), Prot.RW, /* tagged= */ false, Set.of(MapFlag.SHARED));
+        Pointer pointer = new Pointer(0, machine.pages - 1, 0);
+        List<MemoryCall> calls = possible(List.of(
+                mmap,
+                new Store(pointer, 1),
+                new Load(pointer),
+                new Stg(pointer),
+                new Ldg(pointer),
+                new Read(Unit.BYTE, pointer, 17),
+                new Read(Unit.TAG, pointer, 2),
+                new Munmap(mmap.range()),
+                new Load(pointer),
+                new Store(pointer, 1)));
+        return IntStream.of(DriverProtocol.IN_THIS_PROCESS, 0)
+                .mapToObj(mode -> run(calls, DriverProtocol.IN_A_WORKER | mode, patience.full()))
+                .noneMatch(answers -> answers.getLast() instanceof Answer.Silence);
     }
 
     private List<Answer> search(List<MemoryCall> calls) {
@@ -195,7 +263,6 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             RunnerProcess running = runner == null ? start(command, program, stop).runner : runner;
             runner = running;
-            hasWorker = (mode & DriverProtocol.IN_A_WORKER) != 0;
             running.send(request);
             if (read(running, calls, limit) instanceof List<Answer> answers) {
                 return answers;
@@ -254,11 +321,12 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
             runner.close();
         }
         runner = null;
-        hasWorker = false;
+        worker = null;
     }
 
     @Override
     public synchronized void close() {
+        isClosed = true;
         if (runner instanceof RunnerProcess running) {
             running.send(DriverProtocol.QUIT);
             running.awaitEnd();

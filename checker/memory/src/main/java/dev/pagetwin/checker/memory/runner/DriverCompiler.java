@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -22,30 +23,27 @@ record DriverCompiler(List<String> compiler, Path directory) {
                     "found no C compiler " + compiler.getFirst() + "; install it, or name another with --cc");
         }
         write("calls.h", Resource.text(DriverCompiler.class, "calls.h"));
-        return compile("driver", Resource.text(DriverCompiler.class, "driver.c"));
+        return compile("driver", Resource.text(DriverCompiler.class, "driver.c"), "-O2");
     }
 
     /** @throws SetupException if the compiler fails */
-    Path compile(String name, String source) {
+    Path compile(String name, String source, String... options) {
         Path program = directory.resolve(name);
-        run(
-                        "-O1",
-                        "-static",
-                        "-o",
-                        program.toString(),
-                        write(name + ".c", source).toString())
-                .outputOrThrow(compiler.getFirst() + " cannot build a static program: ");
+        List<String> arguments = new ArrayList<>(List.of(options));
+        arguments.addAll(List.of(
+                "-static", "-o", program.toString(), write(name + ".c", source).toString()));
+        run(arguments).outputOrThrow(compiler.getFirst() + " cannot build a static program: ");
         return program;
     }
 
     /** The architecture and the system, such as {@code aarch64-linux-gnu}. */
     String target() {
-        return run("-dumpmachine").out().strip();
+        return run(List.of("-dumpmachine")).out().strip();
     }
 
-    private Subprocess.Result run(String... arguments) {
+    private Subprocess.Result run(List<String> arguments) {
         return new Subprocess(
-                        Stream.concat(compiler.stream(), Stream.of(arguments)).toList())
+                        Stream.concat(compiler.stream(), arguments.stream()).toList())
                 .run(directory, LIMIT);
     }
 

@@ -26,7 +26,7 @@ final class Patience {
         return full;
     }
 
-    synchronized Duration whileShrinking() {
+    synchronized Duration forACall() {
         return brief;
     }
 

@@ -42,7 +42,7 @@ import net.jqwik.api.sessions.JqwikSession;
 
 /** One run of {@code pagetwin memory}. */
 public final class RunnerCheck {
-    /** Twenty of each turn. Under an emulator or in a booted kernel they take a minute or so. */
+    /** Twenty of each turn. */
     private static final int CHAINS = 320;
 
     /** A baseline must also have the rare kinds that another seed may meet. */
@@ -62,6 +62,7 @@ public final class RunnerCheck {
 
     private final Map<FailureKind, Boolean> confirmed = new LinkedHashMap<>();
 
+    private List<SpareDriver> spares = List.of();
     private int chains;
     private String obstacle = "";
 
@@ -136,6 +137,10 @@ public final class RunnerCheck {
                 search.test(generator.next(random).value());
                 chains++;
                 collect(search, /* waits= */ false);
+                if (spares.isEmpty() && canRunTwice()) {
+                    spares = List.of(new SpareDriver(driver), new SpareDriver(driver));
+                    search.handOverTo(spares);
+                }
             }
             search.finish();
             collect(search, /* waits= */ true);
@@ -146,7 +151,9 @@ public final class RunnerCheck {
         } finally {
             JqwikSession.finish();
             background.close();
+            spares.forEach(SpareDriver::close);
         }
+        chains = search.chains();
         if (context.stop().shouldStop()) {
             obstacle = "interrupted after " + Phrases.count(chains, "chain");
         } else if (obstacle.isEmpty() && !search.tally().hasLoadedAStore()) {
@@ -156,6 +163,13 @@ public final class RunnerCheck {
             throw new Unsupported("INCONCLUSIVE: " + obstacle + "; no baseline is written");
         }
         return resultOf(search.findings(), search.tally());
+    }
+
+    /** A board on a serial line cannot, but a C file that answers beside the driver shows it. Swap might be shared. */
+    private boolean canRunTwice() {
+        return !driver.machine.hasSwap()
+                && confirmed.entrySet().stream()
+                        .anyMatch(entry -> entry.getValue() && !entry.getKey().isSilence());
     }
 
     private double shareDone(KindSearch search, long start) {
@@ -177,7 +191,13 @@ public final class RunnerCheck {
         if (!isKnown(finding)) {
             String source = FailureProgram.of(finding.signature(), finding.steps(), driver.machine.base());
             String name = "failure-" + (running.size() + confirmed.size());
-            running.put(finding, CompletableFuture.supplyAsync(() -> fails(name, source, finding), background));
+            if (confirmed.isEmpty() && !finding.isHang()) {
+                // More kinds may be shrunk before the next look at the background.
+                confirmed.put(finding, fails(name, source, finding));
+                announce(finding);
+            } else {
+                running.put(finding, CompletableFuture.supplyAsync(() -> fails(name, source, finding), background));
+            }
         }
     }
 
@@ -203,10 +223,14 @@ public final class RunnerCheck {
                 if (finding.isHang() && !hasFailed && driver.patience.grow()) {
                     search.withdraw(finding);
                 } else {
-                    context.progress().line("found " + finding.signature());
+                    announce(finding);
                 }
             }
         }
+    }
+
+    private void announce(FailureKind finding) {
+        context.progress().line("found " + finding.signature());
     }
 
     private RunResult resultOf(List<FailureKind> findings, MemoryTally tally) {

@@ -241,7 +241,14 @@ static unsigned int sum(long first, unsigned long offset, long count, int unit)
 	for (; count--; offset += unit) {
 		char *p = element(first, offset);
 
-		sum = 31 * sum + (unit == TAGS ? tag_at(p) : *(volatile signed char *)p);
+		/* Most bytes are 0, and eight of those multiply the sum by 31 to the eighth. */
+		if (unit == BYTES && count >= 7 && offset % 8 == 0 && !*(volatile long *)p) {
+			sum *= 923521u * 923521u;
+			count -= 7;
+			offset += 7;
+		} else {
+			sum = 31 * sum + (unit == TAGS ? tag_at(p) : *(volatile signed char *)p);
+		}
 	}
 	return sum;
 }

@@ -8,6 +8,8 @@
  */
 #include "calls.h"
 
+#include <sys/param.h>
+
 _Static_assert(sizeof(long) == 8, "pagetwin memory needs a compiler for 64 bits");
 
 #define PROCESSES 16
@@ -133,17 +135,27 @@ static void give_back(int next)
 		_exit(2);
 }
 
+/* An emulator tidies up slowly at an exit, so a signal ends the processes of a worker. */
+static void end_process(void)
+{
+	if (is_worker)
+		kill(getpid(), SIGUSR1);
+	_exit(0);
+}
+
 /* A process that dies in its turn cannot give it back. */
 static void on_child(int signal, siginfo_t *info, void *context)
 {
-	bool has_died = info->si_code == CLD_KILLED || info->si_code == CLD_DUMPED ||
-	                (info->si_code == CLD_EXITED && info->si_status);
+	bool has_died = info->si_code == CLD_KILLED   ? info->si_status != SIGUSR1
+	                : info->si_code == CLD_EXITED ? info->si_status
+	                                              : info->si_code == CLD_DUMPED;
 
 	if (has_died && write(1, "\n@@ died ;\n", 11) < 0)
 		_exit(2);
 }
 
-static void take_turn(int i)
+/* Returns the call behind the last one made, or -1 in a new process. */
+static int take_turn(int i)
 {
 	for (; i < count && calls[i].n[0] == me; i++) {
 		if (calls[i].letter == 'F') {
@@ -152,7 +164,7 @@ static void take_turn(int i)
 			if (child == 0) {
 				me = calls[i].n[1];
 				line_length = 2;
-				return;
+				return -1;
 			}
 			say(result(child < 0 ? -1 : 0, 0));
 			/* Nobody would take the child's turns. */
@@ -161,28 +173,30 @@ static void take_turn(int i)
 		} else if (calls[i].letter == 'X') {
 			say("0");
 			give_back(i + 1);
-			_exit(0);
+			end_process();
 		} else if (calls[i].letter == 'Z') {
 			wait(NULL);
 		} else {
 			say(answer_of(calls[i].letter, calls[i].n));
 		}
 	}
-	give_back(i);
+	flush();
+	return i;
 }
 
 static void serve(void)
 {
-	int first;
+	int i;
 
 	for (int pid = 0; pid < PROCESSES; pid++)
 		if (turns[pid][1])
 			close(turns[pid][1]);
-	while (read(turns[me][0], &first, sizeof(first)) > 0)
-		take_turn(first);
+	while (read(turns[me][0], &i, sizeof(i)) > 0)
+		if ((i = take_turn(i)) >= 0)
+			give_back(i);
 	while (wait(NULL) > 0)
 		;
-	_exit(0);
+	end_process();
 }
 
 static void give_up(const char *call)
@@ -191,10 +205,8 @@ static void give_up(const char *call)
 	_exit(2);
 }
 
-static void run_in_processes(void)
+static void run_in_processes(bool is_process_0)
 {
-	long child;
-
 	memset(turns, 0, sizeof(turns));
 	for (int i = 0; i < count; i++) {
 		int *turn = turns[calls[i].n[calls[i].letter == 'F']];
@@ -204,15 +216,26 @@ static void run_in_processes(void)
 	}
 	if ((!turns[0][1] && pipe(turns[0])) || pipe(back))
 		give_up("make a pipe");
-	if ((child = fork()) < 0)
-		give_up("fork");
-	if (child == 0)
-		serve();
-	close(back[1]);
-	for (int i = 0; i < count;)
-		if (write(turns[calls[i].n[0]][1], &i, sizeof(i)) < 0 ||
-		    read(back[0], &i, sizeof(i)) <= 0)
+	/* An orphan is ours to wait for. */
+	prctl(PR_SET_CHILD_SUBREAPER, 1L, 0L, 0L, 0L);
+	if (!is_process_0) {
+		long child = fork();
+
+		if (child < 0)
+			give_up("fork");
+		if (child == 0)
+			serve();
+		close(back[1]);
+	}
+	for (int i = 0; i < count;) {
+		if (is_process_0 && calls[i].n[0] == 0) {
+			if ((i = take_turn(i)) < 0)
+				serve();
+		} else if (write(turns[calls[i].n[0]][1], &i, sizeof(i)) < 0 ||
+		           read(back[0], &i, sizeof(i)) <= 0) {
 			_exit(2);
+		}
+	}
 	for (int pid = 0; pid < PROCESSES; pid++)
 		if (turns[pid][1]) {
 			close(turns[pid][0]);
@@ -221,17 +244,29 @@ static void run_in_processes(void)
 	while (wait(NULL) > 0)
 		;
 	close(back[0]);
+	if (is_process_0)
+		close(back[1]);
 }
 
 static void run_chain(void)
 {
-	if (mode & IN_THIS_PROCESS) {
-		for (int i = 0; i < count; i++)
-			say(answer_of(calls[i].letter, calls[i].n));
-		munmap(base, WINDOW);
-	} else {
-		run_in_processes();
+	bool forks = false;
+	long used = 0;
+
+	for (struct call *call = calls; call < calls + count; call++) {
+		forks |= call->letter == 'F';
+		if (call->letter == 'M')
+			used = MAX(used, call->n[1] + call->n[2]);
+		if (call->letter == 'R')
+			used = MAX(used, MAX(call->n[1], call->n[4]) + call->n[3]);
 	}
+	if (mode & IN_THIS_PROCESS && !forks)
+		take_turn(0);
+	else
+		run_in_processes(mode & IN_THIS_PROCESS);
+	/* An emulator takes a millisecond for the whole window. */
+	if (mode & IN_THIS_PROCESS)
+		munmap(base, MIN(used + GUARD, WINDOW));
 	if (swap_device)
 		try_swapon();
 }
@@ -330,8 +365,6 @@ int main(int argc, char **argv)
 	enable_tags();
 	catch_faults();
 	sigaction(SIGCHLD, &action, NULL);
-	/* An orphan is ours to wait for. */
-	prctl(PR_SET_CHILD_SUBREAPER, 1L, 0L, 0L, 0L);
 	dprintf(1, "\n@@ ready %ld %ld %ld %d %d ;\n", (long)base, PAGE, WINDOW / PAGE, has_tags,
 	        !!swap_device);
 	for (;;) {
