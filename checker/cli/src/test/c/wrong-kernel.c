@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * Linked with --wrap for syscall and kill, this stands between a program and Linux, as an emulator
- * would. Each bit of BUGS adds a bug. It also aborts at a call that would be unsafe on a laptop.
+ * Linked with --wrap for syscall, kill and _exit, this stands between a program and Linux, as an
+ * emulator would. Each bit of BUGS adds a bug. It aborts at a call that is unsafe on a laptop.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -26,11 +26,19 @@ enum bug {
 	NO_GROWTH_AT_32_GIB,
 	LACKS_COLD,
 	EXITS_AT_A_SIGNAL,
-	CRASHES_AT_SHARED
+	CRASHES_AT_SHARED,
+	EXIT_CLEARS_SHARED,
+	SHARED_SPOILS_DONTNEED,
+	REMEMBERS_EEXIST
 };
 #define has(bug) (BUGS >> (bug) & 1)
 
 long __real_syscall(long number, ...);
+void __real__exit(int status);
+
+/* The last shared mapping, and whether an mmap has failed with EEXIST since the last mremap. */
+static long shared_start, shared_length;
+static int has_met_a_mapping;
 
 static long fail(int error)
 {
@@ -46,6 +54,9 @@ static long wrong_madvise(long start, long length, int advice)
 		abort();
 	while (has(HANGS) && advice == MADV_DOFORK)
 		pause();
+	if (has(SHARED_SPOILS_DONTNEED) && shared_length && advice == MADV_DONTNEED &&
+	    length > 1 << 18)
+		length -= sysconf(_SC_PAGESIZE);
 	if (has(LACKS_COLD) && advice == MADV_COLD)
 		return fail(EINVAL);
 	if (has(IGNORES_DONTFORK) && advice == MADV_DONTFORK)
@@ -56,6 +67,13 @@ static long wrong_madvise(long start, long length, int advice)
 	            (has(ONLY_IN_DRIVER) && !strcmp(program_invocation_short_name, "driver"));
 
 	return hides && advice == MADV_DONTNEED && result && errno == ENOMEM ? 0 : result;
+}
+
+void __wrap__exit(int status)
+{
+	if (has(EXIT_CLEARS_SHARED) && shared_length >= 1 << 15)
+		madvise((void *)shared_start, shared_length, MADV_REMOVE);
+	__real__exit(status);
 }
 
 int __wrap_kill(int pid, int signal)
@@ -83,11 +101,20 @@ long __wrap_syscall(long number, long a, long b, long c, long d, long e, long f)
 		abort();
 	if (has(COPIES_SHARED) && number == SYS_mmap && d & MAP_SHARED)
 		d ^= MAP_SHARED | MAP_PRIVATE;
+	if (has(REMEMBERS_EEXIST) && number == SYS_mremap && has_met_a_mapping) {
+		has_met_a_mapping = 0;
+		return fail(EAGAIN);
+	}
 	if (has(NO_GROWTH_AT_32_GIB) && number == SYS_mremap && c > b && a >> 30 == 32)
 		return fail(ENOMEM);
 
 	long result = __real_syscall(number, a, b, c, d, e, f);
 
+	has_met_a_mapping |= result == -1 && errno == EEXIST;
+	if (number == SYS_mmap && d & MAP_SHARED && result != -1) {
+		shared_start = result;
+		shared_length = b;
+	}
 	if (has(WRONG_ERRNO) && result == -1 && errno == EEXIST)
 		return fail(EINVAL);
 	if (has(MOVE_LOSES_PAGE) && number == SYS_mremap && d & MREMAP_FIXED && result == e)

@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code pagetwin memory} on this machine's Linux, and on that Linux behind a layer with bugs. */
 @EnabledOnOs(OS.LINUX)
@@ -47,7 +49,10 @@ class MemoryCommandTest {
         NO_GROWTH_AT_32_GIB,
         LACKS_COLD,
         EXITS_AT_A_SIGNAL,
-        CRASHES_AT_SHARED
+        CRASHES_AT_SHARED,
+        EXIT_CLEARS_SHARED,
+        SHARED_SPOILS_DONTNEED,
+        REMEMBERS_EEXIST
     }
 
     @TempDir
@@ -55,7 +60,7 @@ class MemoryCommandTest {
 
     private static String compilerWith(Bug... bugs) {
         int bits = Stream.of(bugs).mapToInt(bug -> 1 << bug.ordinal()).sum();
-        return "cc -Wl,--wrap=syscall,--wrap=kill -DBUGS=" + bits + " " + WRONG_KERNEL;
+        return "cc -Wl,--wrap=syscall,--wrap=kill,--wrap=_exit -DBUGS=" + bits + " " + WRONG_KERNEL;
     }
 
     private CliRun run(String compiler, Object... more) {
@@ -216,18 +221,47 @@ class MemoryCommandTest {
     }
 
     @Test
-    void aRunnerThatRefusesASecondDriverFindsTheSame() throws IOException {
-        Path starts = temp.resolve("starts");
-        Path runner = script("echo $1 >>" + starts + "; mkdir $1.lock && exec \"$@\"");
-        String compiler = compilerWith(Bug.HIDES_HOLE, Bug.MOVE_LOSES_PAGE);
+    @Tag("slow")
+    void aWorkersShortcutsNeitherHideABugNorSpoilItsCFile() {
+        CliRun run = run(compilerWith(Bug.EXIT_CLEARS_SHARED, Bug.SHARED_SPOILS_DONTNEED));
 
-        CliRun alone = run(compiler, "--steps", 40_000, "--", runner);
+        assertThat(kindsOf(run))
+                .anyMatch(kind -> kind.startsWith("exit: wrong byte"))
+                .contains("MADV_DONTNEED: wrong byte (many pages)");
+        assertThat(run.out()).doesNotContain("only once", "does not repeat");
+    }
 
-        assertThat(Files.readAllLines(starts))
-                .filteredOn(program -> program.endsWith("driver"))
-                .hasSize(3);
-        assertThat(alone.code()).isEqualTo(ExitCode.FAIL);
-        assertThat(alone.out()).isEqualTo(run(compiler, "--steps", 40_000).out());
+    @Test
+    @Tag("slow")
+    void withoutForkAFailureIsRepeatedInANewProcess() {
+        CliRun run = run(
+                compilerWith(Bug.REMEMBERS_EEXIST, Bug.WRONG_ERRNO),
+                "--without",
+                "fork",
+                "--steps",
+                60_000,
+                "--seed",
+                3);
+
+        assertThat(kindsOf(run))
+                .contains("mmap: EINVAL (MAP_FIXED_NOREPLACE, a mapped page)")
+                .doesNotContain("EINVAL: only once");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 5})
+    @Tag("slow")
+    @Needs("flock")
+    void aRunnerWithFewPlacesFindsTheSame(int places) throws IOException {
+        Path runner = script("""
+                for place in $(seq %d); do exec 9>%s/lock$place; flock -w 0.1 9 && exec "$@"; done
+                exit 1""".formatted(places, temp));
+        String compiler = compilerWith(Bug.HIDES_HOLE, Bug.MOVE_LOSES_PAGE, Bug.REFUSES_EMPTY, Bug.CRASHES);
+
+        CliRun limited = run(compiler, "--steps", 30_000, "--", runner);
+
+        assertThat(kindsOf(limited)).hasSizeGreaterThan(3);
+        assertThat(limited.out()).isEqualTo(run(compiler, "--steps", 30_000).out());
     }
 
     @Test

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -37,8 +37,10 @@ public final class KindSearch {
     /** Attempts that wait for the kernel. A short one after a long one would else leave it idle. */
     private static final int AHEAD = 12;
 
-    /** One of each turn. */
+    /** One of each turn, at the start of each period. */
     private static final int PLAIN_CHAINS = 16;
+
+    private static final int PLAIN_PERIOD = 256;
 
     /** What the chains run on. */
     public interface Kernel {
@@ -47,6 +49,9 @@ public final class KindSearch {
 
         /** The answers end early only with a failure or a silence. Any thread may ask, but one at a time. */
         List<Answer> answersTo(List<MemoryCall> calls, Purpose purpose);
+
+        /** The calls that an ancestor of a chain's processes has made, as a shortcut. */
+        List<MemoryCall> warmUp();
     }
 
     /** Why calls are made. */
@@ -103,7 +108,7 @@ public final class KindSearch {
     private final Kernel kernel;
     private final MemoryTraits traits;
     private final boolean isThorough;
-    private final Consumer<FailureKind> listener;
+    private final BiConsumer<KindSearch, FailureKind> listener;
     private final MemoryTally tally = new MemoryTally();
     private final List<Kind> kinds = new ArrayList<>();
     private final Queue<Attempt> unjudged = new ArrayDeque<>();
@@ -116,7 +121,8 @@ public final class KindSearch {
      * @param isThorough whether most chains keep the frequent kinds' calls, to find the rare kinds behind them
      * @param listener gets each new kind. A later one may include it, and take its place in {@link #findings}
      */
-    public KindSearch(Kernel kernel, MemoryTraits traits, boolean isThorough, Consumer<FailureKind> listener) {
+    public KindSearch(
+            Kernel kernel, MemoryTraits traits, boolean isThorough, BiConsumer<KindSearch, FailureKind> listener) {
         this.isThorough = isThorough;
         this.kernel = kernel;
         this.traits = traits;
@@ -125,8 +131,8 @@ public final class KindSearch {
         lanes = List.of(first);
     }
 
-    /** Further instances of the kernel run the chains from now on, also while the first one is used for shrinking. */
-    public void handOverTo(List<? extends Kernel> spares) {
+    /** These instances run the chains from now on, also while the first one is used for shrinking. */
+    public void runOn(List<? extends Kernel> spares) {
         lanes = spares.stream().map(Lane::new).toList();
     }
 
@@ -181,7 +187,7 @@ public final class KindSearch {
 
     private void send(Chain chain, List<Trigger> avoided, List<MemoryCall> calls) {
         Lane lane = lanes.get(attempts++ % lanes.size());
-        Purpose purpose = chains <= PLAIN_CHAINS ? Purpose.PLAIN_SEARCH : Purpose.SEARCH;
+        Purpose purpose = (chains - 1) % PLAIN_PERIOD < PLAIN_CHAINS ? Purpose.PLAIN_SEARCH : Purpose.SEARCH;
         unjudged.add(new Attempt(chain, avoided, calls, lane.send(calls, purpose)));
     }
 
@@ -226,9 +232,10 @@ public final class KindSearch {
 
     private Kind add(FailureKind finding) {
         kinds.removeIf(known -> known.finding.isCaseOf(finding));
-        kinds.add(new Kind(finding));
-        listener.accept(finding);
-        return kinds.getLast();
+        Kind kind = new Kind(finding);
+        kinds.add(kind);
+        listener.accept(this, finding);
+        return kind;
     }
 
     private boolean isOfAnotherKind(Diagnosis look, Diagnosis original) {

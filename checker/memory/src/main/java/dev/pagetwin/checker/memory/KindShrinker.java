@@ -63,6 +63,9 @@ record KindShrinker(Kernel kernel, MemoryTraits traits, BiPredicate<Diagnosis, D
             // The shorter calls have needed what earlier ones left behind, or a shortcut has hidden the bug.
             shrunk = simplest(again, Purpose.REPEAT);
         }
+        if (shrunk == null && repeat(afterWarmUp(quick), quick) instanceof Diagnosis again) {
+            shrunk = simplest(again, Purpose.REPEAT);
+        }
         return new FailureKind(
                 shrunk == null ? failure : withAStoredTag(shrunk), traits, /* repeats= */ shrunk != null);
     }
@@ -114,9 +117,18 @@ record KindShrinker(Kernel kernel, MemoryTraits traits, BiPredicate<Diagnosis, D
         return new Range(0, traits.limits().pages() - (index + 1) * traits.block(), traits.block() - 1);
     }
 
+    private List<MemoryCall> afterWarmUp(Diagnosis failure) {
+        return Stream.concat(kernel.warmUp().stream(), failure.failure().calls().stream())
+                .toList();
+    }
+
     private @Nullable Diagnosis repeat(Diagnosis failure) {
+        return repeat(failure.failure().calls(), failure);
+    }
+
+    private @Nullable Diagnosis repeat(List<MemoryCall> calls, Diagnosis failure) {
         for (int i = 0; i < REPEATS; i++) {
-            if (rerun(failure.failure().calls(), failure, Purpose.REPEAT) instanceof Diagnosis again
+            if (rerun(calls, failure, Purpose.REPEAT) instanceof Diagnosis again
                     && again.symptom().equals(failure.symptom())) {
                 return again;
             }

@@ -189,7 +189,12 @@ class KindSearchTest {
             public List<Answer> answersTo(List<MemoryCall> calls, Purpose purpose) {
                 return answers.apply(calls, purpose);
             }
+
+            @Override
+            public List<MemoryCall> warmUp() {
+                return List.of();
+            }
         };
-        return new KindSearch(kernel, TRAITS, /* isThorough= */ false, _ -> {});
+        return new KindSearch(kernel, TRAITS, /* isThorough= */ false, (_, _) -> {});
     }
 }

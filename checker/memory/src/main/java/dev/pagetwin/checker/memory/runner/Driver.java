@@ -46,6 +46,9 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
     /** A write for each answer to more calls than these is slow, above all in a booted kernel. */
     private static final int FEW_CALLS = 32;
 
+    /** A runner that starts more slowly is likely a whole machine, too heavy to run several times. */
+    private static final Duration QUICK_START = Duration.ofSeconds(2);
+
     private static final Pattern READY = Pattern.compile("ready \\d{1,18}( \\d{1,9}){4}");
 
     /** What the driver has found at its start. */
@@ -69,12 +72,13 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
     private final List<String> command;
     private final Path program;
     private final Stop stop;
+    private final Duration startUp;
     private @Nullable RunnerProcess runner;
     private boolean canHaveWorker;
     private boolean isClosed;
 
-    /** What the driver's worker is for, if it has one. Shrinking leaves traces that a search must not meet. */
-    private @Nullable Purpose worker;
+    private boolean hasWorker;
+    private Purpose lastPurpose = Purpose.PLAIN_SEARCH;
 
     /** @throws SetupException if the runner does not start */
     Driver(List<String> command, Path program, Set<Ability> without, Stop stop) {
@@ -82,8 +86,9 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         this.program = program;
         this.stop = stop;
         long before = System.nanoTime();
-        Started started = start(command, program, stop);
-        patience = new Patience(Duration.ofNanos(System.nanoTime() - before));
+        Started started = start(command, program, stop, RunnerProcess.START);
+        startUp = Duration.ofNanos(System.nanoTime() - before);
+        patience = new Patience(startUp);
         runner = started.runner;
         machine = started.machine;
         Set<Ability> lacks = EnumSet.noneOf(Ability.class);
@@ -101,8 +106,9 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         canHaveWorker = traits.has(Ability.FORK);
     }
 
-    /** Starts its own runner, at its first chain. */
-    Driver(Driver original) {
+    private Driver(Driver original) {
+        runner = start(original.command, original.program, original.stop, QUICK_START).runner;
+        startUp = original.startUp;
         command = original.command;
         program = original.program;
         stop = original.stop;
@@ -112,17 +118,35 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         canHaveWorker = traits.has(Ability.FORK);
     }
 
-    private static Started start(List<String> command, Path program, Stop stop) {
+    /** Starts so many further instances, or none if they cannot all run at once. */
+    List<Driver> startMore(int count) {
+        List<Driver> more = new ArrayList<>();
+        // They might share their swap.
+        if (machine.hasSwap || startUp.compareTo(QUICK_START) > 0) {
+            return more;
+        }
+        try {
+            while (more.size() < count) {
+                more.add(new Driver(this));
+            }
+            return more;
+        } catch (NoStart | CancellationException _) {
+            more.forEach(Driver::close);
+            return List.of();
+        }
+    }
+
+    private static Started start(List<String> command, Path program, Stop stop, Duration limit) {
         RunnerProcess runner = RunnerProcess.start(command, program, DriverProtocol.ANSWERS, stop);
         try {
-            Matcher line = runner.next(RunnerProcess.START);
+            Matcher line = runner.next(limit);
             while (line != null && !READY.matcher(String.valueOf(line.group(1))).matches()) {
-                line = runner.next(RunnerProcess.START);
+                line = runner.next(limit);
             }
             if (line == null) {
                 String problem = runner.hasEnded()
                         ? "ended before the driver answered"
-                        : "gave no answer of the driver within " + RunnerProcess.START.toSeconds() + " s";
+                        : "gave no answer of the driver within " + limit.toSeconds() + " s";
                 String said = runner.lastWords().isEmpty() ? "" : ", after '" + runner.lastWords() + "'";
                 throw new NoStart(
                         (command.isEmpty() ? "the driver does not run here" : command.getFirst() + " " + problem)
@@ -204,33 +228,41 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         if (calls.isEmpty()) {
             return List.of();
         }
-        boolean wantsWorker = purpose != Purpose.PLAIN_SEARCH && purpose != Purpose.REPEAT;
-        if (worker != null && worker != purpose) {
-            run(List.of(), DriverProtocol.LAST_OF_WORKER, patience.full());
-            worker = null;
-        }
-        if (worker == null && wantsWorker && canHaveWorker) {
-            canHaveWorker = startWorker();
-            worker = canHaveWorker ? purpose : null;
-        }
+        prepareFor(purpose);
         if (purpose == Purpose.PLAIN_SEARCH || purpose == Purpose.SEARCH) {
             return search(calls);
         }
-        int mode = worker == null ? 0 : DriverProtocol.IN_THIS_PROCESS;
+        int mode = hasWorker ? DriverProtocol.IN_THIS_PROCESS : 0;
         // Only if each answer is written at once does a silence stand at the right call, and show soon.
         return purpose == Purpose.SHRINK && calls.size() > FEW_CALLS
                 ? run(calls, mode, patience.forAChain())
                 : run(calls, mode | DriverProtocol.EACH_ANSWER_AT_ONCE, patience.forACall());
     }
 
-    /**
-     * QEMU translates all code again at a process's first shared mapping, so the worker makes one for its children.
-     * Returns false if that, or the signal that ends a child, is too much for the runner.
-     */
-    private boolean startWorker() {
+    /** Chains leave traces in a process that they share. */
+    private void prepareFor(Purpose purpose) {
+        if (purpose != lastPurpose && hasWorker) {
+            run(List.of(), DriverProtocol.LAST_OF_WORKER, patience.full());
+            hasWorker = false;
+        } else if (purpose != lastPurpose && purpose == Purpose.REPEAT && !traits.has(Ability.FORK)) {
+            quit();
+        }
+        lastPurpose = purpose;
+        if (!hasWorker && canHaveWorker && purpose != Purpose.PLAIN_SEARCH && purpose != Purpose.REPEAT) {
+            // The second run tries the signal that ends a child.
+            canHaveWorker = IntStream.of(DriverProtocol.IN_THIS_PROCESS, 0)
+                    .mapToObj(mode -> run(warmUp(), DriverProtocol.IN_A_WORKER | mode, patience.full()))
+                    .noneMatch(answers -> answers.getLast() instanceof Answer.Silence);
+            hasWorker = canHaveWorker;
+        }
+    }
+
+    /** QEMU translates all code again at a process's first shared mapping, so a worker makes one for its children. */
+    @Override
+    public List<MemoryCall> warmUp() {
         Mmap mmap = new Mmap(new Range(0, machine.pages - 1, 1), Prot.RW, /* tagged= */ false, Set.of(MapFlag.SHARED));
         Pointer pointer = new Pointer(0, machine.pages - 1, 0);
-        List<MemoryCall> calls = possible(List.of(
+        return possible(List.of(
                 mmap,
                 new Store(pointer, 1),
                 new Load(pointer),
@@ -241,9 +273,6 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
                 new Munmap(mmap.range()),
                 new Load(pointer),
                 new Store(pointer, 1)));
-        return IntStream.of(DriverProtocol.IN_THIS_PROCESS, 0)
-                .mapToObj(mode -> run(calls, DriverProtocol.IN_A_WORKER | mode, patience.full()))
-                .noneMatch(answers -> answers.getLast() instanceof Answer.Silence);
     }
 
     private List<Answer> search(List<MemoryCall> calls) {
@@ -261,7 +290,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         int forks = traits.has(Ability.FORK) ? 0 : DriverProtocol.IN_THIS_PROCESS;
         String request = DriverProtocol.request(calls, machine.pageSize, mode | forks);
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            RunnerProcess running = runner == null ? start(command, program, stop).runner : runner;
+            RunnerProcess running = runner == null ? start(command, program, stop, RunnerProcess.START).runner : runner;
             runner = running;
             running.send(request);
             if (read(running, calls, limit) instanceof List<Answer> answers) {
@@ -321,12 +350,16 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
             runner.close();
         }
         runner = null;
-        worker = null;
+        hasWorker = false;
     }
 
     @Override
     public synchronized void close() {
         isClosed = true;
+        quit();
+    }
+
+    private void quit() {
         if (runner instanceof RunnerProcess running) {
             running.send(DriverProtocol.QUIT);
             running.awaitEnd();

@@ -35,6 +35,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import net.jqwik.api.RandomGenerator;
@@ -48,21 +49,29 @@ public final class RunnerCheck {
     /** A baseline must also have the rare kinds that another seed may meet. */
     private static final int CHAINS_FOR_A_BASELINE = 5 * CHAINS;
 
+    /** Instances of the runner for the search, beside the one for shrinking. */
+    private static final int SPARES = 2;
+
+    private static final int C_FILES_AT_ONCE = 2;
+
     private final List<String> command;
     private final DriverCompiler driverCompiler;
     private final Driver driver;
     private final RunContext context;
 
-    /** Runs the C files beside the search, since one that hangs takes seconds. */
-    private final ExecutorService background =
-            Executors.newFixedThreadPool(2, Thread.ofPlatform().daemon().factory());
+    /** With spares, the search goes on while a C file runs, since one that hangs takes seconds. */
+    private final ExecutorService background = Executors.newFixedThreadPool(
+            C_FILES_AT_ONCE, Thread.ofPlatform().daemon().factory());
 
     /** Whether the C file of a new kind fails under the runner. */
     private final Map<FailureKind, CompletableFuture<Boolean>> running = new LinkedHashMap<>();
 
     private final Map<FailureKind, Boolean> confirmed = new LinkedHashMap<>();
 
-    private List<SpareDriver> spares = List.of();
+    private final AtomicInteger programs = new AtomicInteger();
+
+    private List<Driver> spares = List.of();
+    private boolean hasTriedSpares;
     private int chains;
     private String obstacle = "";
 
@@ -137,13 +146,10 @@ public final class RunnerCheck {
                 search.test(generator.next(random).value());
                 chains++;
                 collect(search, /* waits= */ false);
-                if (spares.isEmpty() && canRunTwice()) {
-                    spares = List.of(new SpareDriver(driver), new SpareDriver(driver));
-                    search.handOverTo(spares);
-                }
             }
             search.finish();
             collect(search, /* waits= */ true);
+            confirmAlone(search.findings());
         } catch (CancellationException _) {
             // What has been found so far is reported.
         } catch (SetupException e) {
@@ -151,7 +157,7 @@ public final class RunnerCheck {
         } finally {
             JqwikSession.finish();
             background.close();
-            spares.forEach(SpareDriver::close);
+            spares.forEach(Driver::close);
         }
         chains = search.chains();
         if (context.stop().shouldStop()) {
@@ -163,13 +169,6 @@ public final class RunnerCheck {
             throw new Unsupported("INCONCLUSIVE: " + obstacle + "; no baseline is written");
         }
         return resultOf(search.findings(), search.tally());
-    }
-
-    /** A board on a serial line cannot, but a C file that answers beside the driver shows it. Swap might be shared. */
-    private boolean canRunTwice() {
-        return !driver.machine.hasSwap()
-                && confirmed.entrySet().stream()
-                        .anyMatch(entry -> entry.getValue() && !entry.getKey().isSilence());
     }
 
     private double shareDone(KindSearch search, long start) {
@@ -187,21 +186,28 @@ public final class RunnerCheck {
         return !context.baseline().isBeingRecorded() && finding.isListedBy(context.baseline()::accepts);
     }
 
-    private void confirm(FailureKind finding) {
-        if (!isKnown(finding)) {
-            String source = FailureProgram.of(finding.signature(), finding.steps(), driver.machine.base());
-            String name = "failure-" + (running.size() + confirmed.size());
-            if (confirmed.isEmpty() && !finding.isHang()) {
-                // More kinds may be shrunk before the next look at the background.
-                confirmed.put(finding, fails(name, source, finding));
-                announce(finding);
-            } else {
-                running.put(finding, CompletableFuture.supplyAsync(() -> fails(name, source, finding), background));
+    private void confirm(KindSearch search, FailureKind finding) {
+        if (isKnown(finding)) {
+            return;
+        }
+        running.put(finding, CompletableFuture.supplyAsync(() -> fails(finding), background));
+        // A C file must not take the place that the driver needs after a crash.
+        collect(search, /* waits= */ spares.isEmpty());
+        // A board on a serial line cannot run twice at once, so only a runner that just has is asked for more.
+        if (!hasTriedSpares && !finding.isSilence() && confirmed.getOrDefault(finding, false)) {
+            hasTriedSpares = true;
+            List<Driver> more = driver.startMore(SPARES + C_FILES_AT_ONCE);
+            if (!more.isEmpty()) {
+                spares = more.subList(0, SPARES);
+                more.subList(SPARES, more.size()).forEach(Driver::close);
+                search.runOn(spares);
             }
         }
     }
 
-    private boolean fails(String name, String source, FailureKind finding) {
+    private boolean fails(FailureKind finding) {
+        String source = FailureProgram.of(finding.signature(), finding.steps(), driver.machine.base());
+        String name = "failure-" + programs.getAndIncrement();
         try (RunnerProcess runner = RunnerProcess.start(
                 command, driverCompiler.compile(name, source), FailureProgram.VERDICT, context.stop())) {
             Matcher verdict = runner.next(driver.patience.full());
@@ -223,14 +229,18 @@ public final class RunnerCheck {
                 if (finding.isHang() && !hasFailed && driver.patience.grow()) {
                     search.withdraw(finding);
                 } else {
-                    announce(finding);
+                    context.progress().line("found " + finding.signature());
                 }
             }
         }
     }
 
-    private void announce(FailureKind finding) {
-        context.progress().line("found " + finding.signature());
+    /** The runner may have had no place for a C file beside the driver. */
+    private void confirmAlone(List<FailureKind> findings) {
+        driver.close();
+        for (FailureKind finding : findings) {
+            confirmed.computeIfPresent(finding, (_, hasFailed) -> hasFailed || fails(finding));
+        }
     }
 
     private RunResult resultOf(List<FailureKind> findings, MemoryTally tally) {

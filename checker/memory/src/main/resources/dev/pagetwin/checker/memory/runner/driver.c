@@ -135,14 +135,6 @@ static void give_back(int next)
 		_exit(2);
 }
 
-/* An emulator tidies up slowly at an exit, so a signal ends the processes of a worker. */
-static void end_process(void)
-{
-	if (is_worker)
-		kill(getpid(), SIGUSR1);
-	_exit(0);
-}
-
 /* A process that dies in its turn cannot give it back. */
 static void on_child(int signal, siginfo_t *info, void *context)
 {
@@ -173,7 +165,7 @@ static int take_turn(int i)
 		} else if (calls[i].letter == 'X') {
 			say("0");
 			give_back(i + 1);
-			end_process();
+			_exit(0);
 		} else if (calls[i].letter == 'Z') {
 			wait(NULL);
 		} else {
@@ -196,7 +188,10 @@ static void serve(void)
 			give_back(i);
 	while (wait(NULL) > 0)
 		;
-	end_process();
+	/* No call follows that could see this end, and an emulator tidies up slowly at an exit. */
+	if (is_worker)
+		kill(getpid(), SIGUSR1);
+	_exit(0);
 }
 
 static void give_up(const char *call)
