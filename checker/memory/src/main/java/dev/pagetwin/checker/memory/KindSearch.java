@@ -25,7 +25,7 @@ public final class KindSearch {
     /** A kind is frequent after so many failures. */
     private static final int FREQUENT = 8;
 
-    /** Fewer will do for a call that fails by itself. Nothing can hide behind it, since the chain ends there. */
+    /** Fewer will do for a call that itself fails, since a chain tests nothing after it. */
     private static final int FREQUENT_AT_ONCE = 3;
 
     /** One chain in so many has the frequent kinds' calls. Neither number has a factor in common with the turns. */

@@ -232,7 +232,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         if (purpose == Purpose.PLAIN_SEARCH || purpose == Purpose.SEARCH) {
             return search(calls);
         }
-        int mode = hasWorker ? DriverProtocol.IN_THIS_PROCESS : 0;
+        int mode = hasWorker ? DriverProtocol.IN_A_WORKER | DriverProtocol.IN_THIS_PROCESS : 0;
         // Only if each answer is written at once does a silence stand at the right call, and show soon.
         return purpose == Purpose.SHRINK && calls.size() > FEW_CALLS
                 ? run(calls, mode, patience.forAChain())
@@ -253,7 +253,6 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
             canHaveWorker = IntStream.of(DriverProtocol.IN_THIS_PROCESS, 0)
                     .mapToObj(mode -> run(warmUp(), DriverProtocol.IN_A_WORKER | mode, patience.full()))
                     .noneMatch(answers -> answers.getLast() instanceof Answer.Silence);
-            hasWorker = canHaveWorker;
         }
     }
 
@@ -292,6 +291,7 @@ final class Driver implements KindSearch.Kernel, AutoCloseable {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             RunnerProcess running = runner == null ? start(command, program, stop, RunnerProcess.START).runner : runner;
             runner = running;
+            hasWorker |= (mode & DriverProtocol.IN_A_WORKER) != 0;
             running.send(request);
             if (read(running, calls, limit) instanceof List<Answer> answers) {
                 return answers;
