@@ -34,7 +34,6 @@ enum bug {
 #define has(bug) (BUGS >> (bug) & 1)
 
 long __real_syscall(long number, ...);
-void __real__exit(int status);
 
 /* The last shared mapping, and whether an mmap has failed with EEXIST since the last mremap. */
 static long shared_start, shared_length;
@@ -73,7 +72,7 @@ void __wrap__exit(int status)
 {
 	if (has(EXIT_CLEARS_SHARED) && shared_length >= 1 << 15)
 		madvise((void *)shared_start, shared_length, MADV_REMOVE);
-	__real__exit(status);
+	__real_syscall(SYS_exit_group, status);
 }
 
 int __wrap_kill(int pid, int signal)
